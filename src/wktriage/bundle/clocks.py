@@ -18,7 +18,11 @@ MAX_DRIFT_RATE = 200e-6
 
 
 class ClockReading(TypedDict):
-    """The seconds that a host's clock was ahead of the controller's, at a time by the latter."""
+    """One measurement of a host's clock offset.
+
+    `offset_s` is the number of seconds by which the host's clock was ahead of the controller's
+    clock. `at` is the time of the measurement on the controller.
+    """
 
     offset_s: float
     uncertainty_s: Amount
@@ -26,10 +30,10 @@ class ClockReading(TypedDict):
 
 
 class HostClock(TypedDict):
-    """A host's clock before and after the run.
+    """The clock offset of a host before and after the run.
 
-    The times of its rows were moved back by corrected_s. It was set by step_s in between; null is
-    unknown.
+    `corrected_s` is the number of seconds that was subtracted from the host's sample times.
+    `step_s` is the number of seconds by which the clock jumped during the run, or null if unknown.
     """
 
     host: str
@@ -40,7 +44,7 @@ class HostClock(TypedDict):
 
 
 class Clocks(TypedDict):
-    """How far the hosts' clocks were from the controller's."""
+    """The clock offset of each host, relative to the controller."""
 
     schema_version: Literal[1]
     hosts: list[HostClock]

@@ -23,7 +23,7 @@ Status = Literal["ok", "partial", "timeout", "failed", "skipped", "not_applicabl
 
 
 class Facts(TypedDict, total=False):
-    """What kind of machine a host is."""
+    """The hardware and operating system of a host."""
 
     kernel: str | None
     cpu_model: str | None
@@ -35,7 +35,7 @@ class Facts(TypedDict, total=False):
 
 
 class Tally(TypedDict):
-    """How one kind of evidence was collected, and into which files."""
+    """The result of collecting one kind of evidence, and the files that were written."""
 
     name: str
     host: str
@@ -47,7 +47,7 @@ class Tally(TypedDict):
 
 
 class Report(TypedDict):
-    """What the collector of one host says of itself. It is not part of the bundle."""
+    """The status report of one host's collector. The report is not stored in the bundle."""
 
     schema_version: Literal[1]
     host: str
@@ -57,7 +57,7 @@ class Report(TypedDict):
 
 
 class Phase(TypedDict):
-    """A phase of the collector."""
+    """The start and end time of one phase of the collection."""
 
     name: str
     start: Timestamp
@@ -65,7 +65,7 @@ class Phase(TypedDict):
 
 
 class Jitter(TypedDict):
-    """How late the samples were, in milliseconds."""
+    """The delay between the scheduled and the actual sample times, in milliseconds."""
 
     p50: float | None
     p99: float | None
@@ -73,7 +73,7 @@ class Jitter(TypedDict):
 
 
 class Cadence(TypedDict):
-    """How many samples of the simulator's status were due, and how many were taken."""
+    """The number of scheduled, taken and missed samples of the simulator's status."""
 
     interval_s: Amount | None
     due: Count | None
@@ -83,7 +83,7 @@ class Cadence(TypedDict):
 
 
 class CollectorCost(TypedDict):
-    """What the collector of one host used."""
+    """The CPU time and elapsed time of one host's collector, in seconds."""
 
     host: str
     cpu_seconds: Amount | None
@@ -91,13 +91,13 @@ class CollectorCost(TypedDict):
 
 
 class During(TypedDict):
-    """CPU profiles were taken from the start of the window on."""
+    """CPU profiling that began at the start of the measurement window."""
 
     seconds: Positive
 
 
 class Onset(TypedDict):
-    """Profiles were taken inside the window, at the first sign of trouble."""
+    """Profiling that was triggered by the first symptom in the measurement window."""
 
     at: Timestamp
     reason: str
@@ -105,7 +105,10 @@ class Onset(TypedDict):
 
 
 class Profiling(TypedDict):
-    """When the CPU was profiled; fenced means that the load was running before and after."""
+    """The period in which CPU profiles were taken.
+
+    `fenced` is true if the load was running both before and after this period.
+    """
 
     start: Timestamp | None
     end: Timestamp | None
@@ -116,9 +119,10 @@ class Profiling(TypedDict):
 
 
 class Window(TypedDict):
-    """When and how well the measured window was sampled.
+    """The timing and sampling quality of the measurement window.
 
-    It was put off because routes_awaited users had no presence route.
+    If the measurement was delayed because users had no presence route, `routes_awaited` is the
+    number of these users.
     """
 
     schema_version: Literal[1]
@@ -141,7 +145,7 @@ class Window(TypedDict):
 
 
 class StatusRow(Declared, frozen=True):
-    """One /status answer of the simulator, or the error that says why there is none."""
+    """One response from the simulator's /status endpoint, or the error if the request failed."""
 
     sample_time: str
     seq: Count | UnsetType = UNSET
@@ -156,7 +160,7 @@ class StatusRow(Declared, frozen=True):
 
 
 class ClusterRow(Declared, frozen=True):
-    """One /debug/cluster answer of one node, or the error that says why there is none."""
+    """One response from a node's /debug/cluster endpoint, or the error if the request failed."""
 
     sample_time: Timestamp
     node: str
@@ -169,7 +173,7 @@ class ClusterRow(Declared, frozen=True):
 
 
 class HealthRow(TypedDict):
-    """One health probe of one node."""
+    """The result of one health check of a node."""
 
     sample_time: Timestamp
     node: str
@@ -182,11 +186,11 @@ class HealthRow(TypedDict):
 
 
 class ResourceRow(TypedDict):
-    """What one container or process used until then.
+    """One sample of the resource usage of a container or process. Counters are cumulative.
 
-    Every 5 s, kernel has what Linux counts for the process, its network namespace and its control
-    group; wkcollect/kernel.py names these. cpu_wait_us is the time that its threads, each by
-    itself, were ready to run and had no CPU.
+    `kernel` is sampled every 5 seconds. It contains the Linux counters of the process, its network
+    namespace and its control group, as defined in wkcollect/kernel.py. The counter `cpu_wait_us` is
+    the time spent waiting for a CPU, summed over all threads, in microseconds.
     """
 
     sample_time: Timestamp
@@ -214,7 +218,7 @@ class ResourceRow(TypedDict):
 
 
 class Disk(TypedDict):
-    """The space of the file system that a directory lies on."""
+    """The free and total space of the file system that contains a directory."""
 
     path: str
     free_bytes: Count | None
@@ -222,7 +226,10 @@ class Disk(TypedDict):
 
 
 class Device(TypedDict):
-    """Counters since boot of the disk that some directories lie on, as in /proc/diskstats."""
+    """The I/O counters of a block device since boot, from /proc/diskstats.
+
+    `paths` lists the monitored directories that are stored on the device.
+    """
 
     name: str
     paths: list[str]
@@ -240,11 +247,12 @@ class Device(TypedDict):
 
 
 class HostRow(TypedDict):
-    """A host's cumulative CPU ticks, load, memory and disks.
+    """One sample of a host's cumulative CPU ticks, load average, memory and disks.
 
-    Every 5 s, cpu_seconds_by_name has the CPU time since the collector's first look of those who
-    used most. Nodes and simulator go by their names, others by their command's name, without
-    arguments. What lived for less than 5 s is missing.
+    `cpu_seconds_by_name` is sampled every 5 seconds. It contains the CPU time that the busiest
+    processes have used since the first sample. The nodes and the simulator are listed by name, and
+    other processes by their command without arguments. Processes that ran for less than 5 seconds
+    may be missing.
     """
 
     sample_time: Timestamp
@@ -276,7 +284,7 @@ class EventRow(TypedDict):
 
 
 class DockerStatsRow(Struct):
-    """A line of `docker stats --format json`, which may have more keys, and when it was taken."""
+    """One line of `docker stats --format json` with its sample time. Docker may add other keys."""
 
     sample_time: str
     BlockIO: str

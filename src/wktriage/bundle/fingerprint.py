@@ -26,11 +26,12 @@ RATE = ("workload.rate", "load.steps.max_rate", "load.steps.p99", "load.steps.co
 
 
 class Inputs(TypedDict):
-    """What the user chose. Older bundles have a boolean for profiled.
+    """The settings that the user chose for the run.
 
-    memprofilerate is the rate of the nodes' heap profiler in bytes, if the harness set it.
-    Only runs whose load wkbench run made have load, so they differ from all runs of dev-sim.
-    verification has the options of the verifying client and of the fault, if the client ran.
+    `memprofilerate` is the sampling rate of the nodes' heap profiler in bytes, if wktriage set it.
+    `load` is present only if `wkbench run` generated the load, so such a run never has the same
+    inputs as a dev-sim run. `verification` contains the options of the verifying client and the
+    fault, if the client ran. In older bundles, `profiled` is a boolean.
     """
 
     scenario: str | None
@@ -54,12 +55,13 @@ class Inputs(TypedDict):
 
 
 class Derived(TypedDict):
-    """What follows from the inputs.
+    """Values that are derived from the inputs of the run.
 
-    binaries has the SHA-256 of the programs that ran, the same on every driver. changed_files has
-    that of the files that differ from the revision, null if one was removed. counters is true if
-    the server was built with Go's coverage counters, whether or not they were collected.
-    config_sources has the file or template that each process's configuration was made from.
+    `binaries` contains the SHA-256 hash of each program that ran, which does not depend on the
+    driver. `changed_files` contains the hash of each file that differs from the git revision, or
+    null for a deleted file. `counters` is true if the server was built with Go's coverage counters,
+    even if they were not collected. `config_sources` names the file or template from which the
+    configuration of each process was created.
     """
 
     image_digest: str | None
@@ -70,9 +72,11 @@ class Derived(TypedDict):
 
 
 class Observed(TypedDict):
-    """What was found on the hosts. Only older bundles have disk_free_bytes and foreign_cpu.
+    """The conditions that were observed on the hosts.
 
-    The load waited settling_seconds for the leaders of the slots; unsettled says why in vain.
+    `settling_seconds` is how long the load was delayed for the slot leaders to become stable. If
+    they did not become stable, `unsettled` gives the reason. Only older bundles contain
+    `disk_free_bytes` and `foreign_cpu`.
     """
 
     data_bytes_at_start: Count | None
@@ -89,7 +93,10 @@ class Observed(TypedDict):
 
 
 class Fingerprint(TypedDict):
-    """The inputs and conditions of a run. Its scenario is as in scenario.schema.json, if known."""
+    """The inputs and conditions of a run.
+
+    If the scenario is known, `scenario` contains it in the format of scenario.schema.json.
+    """
 
     schema_version: Literal[1]
     inputs: Inputs

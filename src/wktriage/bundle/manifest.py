@@ -30,7 +30,7 @@ _BLOCK = 1 << 20
 
 
 class File(TypedDict):
-    """A file of evidence."""
+    """The path, size and hash of one evidence file."""
 
     path: Annotated[str, Meta(min_length=1)]
     bytes: Count
@@ -38,7 +38,7 @@ class File(TypedDict):
 
 
 class Collector(TypedDict):
-    """How one kind of evidence was collected on a host, with the size and number of its files."""
+    """The result of collecting one kind of evidence on a host, with its file count and size."""
 
     name: str
     host: str
@@ -50,7 +50,11 @@ class Collector(TypedDict):
 
 
 class LeftOnHost(TypedDict):
-    """A host that still has evidence of the run. If it was fetched, only its removal failed."""
+    """A host on which evidence of the run remains.
+
+    If `fetched` is true, the evidence was copied to the bundle but could not be deleted from the
+    host.
+    """
 
     host: str
     directory: str
@@ -58,7 +62,7 @@ class LeftOnHost(TypedDict):
 
 
 class Manifest(TypedDict):
-    """What a bundle is, what each collector did, and the hash of every file."""
+    """The index of a bundle: its metadata, each collector's result and each file's hash."""
 
     schema_version: Literal[1]
     bundle_id: Annotated[str, Meta(min_length=1)]

@@ -1,5 +1,6 @@
 ---
-# Limits of the simulator itself. They come first: no server is blamed while one of them holds.
+# Limits of the simulator itself. These causes are checked first, so that a limited client is not reported as a server
+# problem.
 schema_version: 1
 causes:
   - element: client_worker_lost
@@ -16,8 +17,8 @@ causes:
   - element: gate_worker_late
     title: a worker of the gate that does not keep pace
     component: client
-    # A worker is also late if the host is full, or if servers that fail or stand still hold it up. A send that creates
-    # its channel takes 0.6 s.
+    # A worker also falls behind if the host is CPU-saturated, or if the servers fail or stall. The latency limit of 1 s
+    # allows for sends that create their channel, which take 0.6 s.
     when: >-
       seen(gate_lost_pace == true) and host_cpu_busy < 0.9 and send_errors == 0 and send_server_latency_mean <= 1
       and all_nodes(gate_node_standstill < 1)
@@ -31,7 +32,8 @@ causes:
   - element: client_channels
     title: too few channels for the rate
     component: client
-    # A channel has one message in flight at a time. With fewer channels than the limit, raising it changes nothing.
+    # Each channel has at most one message in flight. If there are fewer channels than the concurrency limit allows, a
+    # higher limit does not help.
     when: in_flight_limit_binds == true and in_flight_limit < concurrency
     category: {capacity: client_bottleneck}
     message:
@@ -45,7 +47,7 @@ causes:
   - element: client_concurrency
     title: too few messages in flight
     component: client
-    # Little's law: the limit is too low for the load even on an idle cluster (50 ms).
+    # By Little's law, the limit is too low for this load even at the 50 ms latency of an idle cluster.
     when: in_flight_limit_binds == true
     category: {capacity: client_bottleneck}
     message:
@@ -59,10 +61,10 @@ causes:
   - element: client_cpu
     title: a simulator at its CPU limit
     component: client
-    # A mean usage of 85 % means that the quota is exhausted in busy periods. 0.25 s is the criterion for the mean. A
-    # client without CPU
-    # times out on answers that have already reached its socket: then no server counts a failure.
-    # Rare throttling is enough to make the clients' p99, if the servers' own is clearly shorter.
+    # At a mean usage of 85 %, the CPU quota is exhausted in busy periods. The limit of 0.25 s is the health criterion
+    # for mean latency. A client that lacks CPU time can time out on responses that have already reached its socket, so
+    # no server counts a failure. Even rare throttling explains the clients' p99 latency if the servers' p99 is clearly
+    # lower.
     when: >-
       (sim_cpu_of_limit >= 0.85 or sim_throttled_ratio >= 0.5
       or seen(sim_throttled_ratio >= 0.05 and client_p99_vs_servers >= 1.5))

@@ -1,6 +1,6 @@
 ---
-# Recorded events of a node, the most specific first: a node that was killed because memory ran out also exited, and
-# one that exited also stopped answering.
+# Recorded events of a node. The most specific cause comes first, because one event implies others. For example, a node
+# that ran out of memory also exited and stopped responding.
 schema_version: 1
 causes:
   - element: out_of_memory
@@ -126,7 +126,7 @@ causes:
     message:
       - if: not seen(any_node(node_restarted == true))
         say: "{{ nodes }} went down{{ at }} and did not come back."
-      # The end of a slow restart is too late to be the cause of the symptom, but its beginning is not.
+      # A slow restart can finish after the symptom began, so the message reports when the node went down.
       - {if: any_node(node_restarted == true), say: "{{ nodes }} went down{{ at }}."}
     incidents: [kill-node1]
     hypothesis: node_back
@@ -173,9 +173,9 @@ causes:
     component: transport
     node: true
     inferred: true
-    # The node is unreachable although its process is active. Two of twenty health checks may get lost on the network,
-    # and more
-    # on a busy host. If its peers reach it, only its API cannot be reached, which its users do not need.
+    # The node is unreachable although its process is running. The thresholds allow the network to lose two of twenty
+    # health checks, or more on a busy host. If other nodes can still reach the node, only its API is unavailable, which
+    # does not affect connected users.
     when: >-
       (node_unreachable_at_end == true or node_unreachable_ratio >= 0.1) and node_exited == false
       and not seen(host_cpu_busy >= 0.9 and node_unreachable_ratio < 0.3)
@@ -193,7 +193,8 @@ causes:
     component: node_process
     node: true
     inferred: true
-    # A throttled node freezes, too, but that is its CPU quota. On a busy host a working node answers late.
+    # Two similar cases are excluded: a node that stalls because of its CPU quota, and a working node that responds late
+    # because the host is busy.
     when: >-
       node_frozen == true and not seen(node_throttled_ratio >= 0.3)
       and not seen(host_cpu_busy >= 0.9 and node_standstill_ratio < 0.1)
@@ -213,7 +214,7 @@ causes:
     component: node_process
     node: true
     inferred: true
-    # Undisturbed nodes differ by up to 0.3 s, since their scrapes are not exactly at the same time.
+    # Healthy nodes appear to stall for up to 0.3 s, because their metrics are not scraped at exactly the same time.
     when: seen(gate_node_standstill >= 1 and gate_passed == false)
     category: {failed_sends: send_path, any: distributed_lag}
     message:
@@ -255,7 +256,8 @@ causes:
     title: lost client connections
     component: connections
     node: true
-    # A tenth of a node's users, and at least three. A restarted simulator closes connections, too.
+    # At least 10 % of the node's users, and at least three users, must be affected. A restart of the simulator also
+    # closes connections.
     when: >-
       connections_lost >= 3 and connections_lost_ratio >= 0.1 and node_unreachable_at_end == false and
       not seen(sim_restarts > 0)

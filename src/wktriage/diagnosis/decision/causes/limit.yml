@@ -6,7 +6,8 @@ causes:
     title: a GOMAXPROCS far above the CPU quota
     component: node_process
     node: true
-    # By default it is the quota, and at least 2 (since Go 1.25): somebody has set four times as many.
+    # Since Go 1.25, GOMAXPROCS defaults to the CPU quota, with a minimum of 2. A value of four times the quota suggests
+    # that it was set manually.
     when: node_processors_per_cpu >= 4 and node_throttled_ratio >= 0.3
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     everywhere: {category: local_capacity, component: host}
@@ -20,7 +21,8 @@ causes:
     title: constant garbage collection
     component: node_process
     node: true
-    # Go lets the heap double between two collections (runtime/mgcpacer.go), which leaves about half of it in use.
+    # By default, Go lets the heap double between garbage collections (runtime/mgcpacer.go), so the normal headroom is
+    # about 50 %.
     when: node_gc_headroom <= 0.1
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
@@ -33,8 +35,8 @@ causes:
     title: a node at its CPU quota
     component: node_process
     node: true
-    # A mean usage of 85 % means that the quota is exhausted in busy periods. A node that used far more did not have
-    # this quota yet.
+    # At a mean usage of 85 %, the CPU quota is exhausted in busy periods. A usage above 150 % means that the quota was
+    # not yet in effect.
     when: >-
       (node_cpu_of_limit >= 0.85 and node_cpu_of_limit <= 1.5 and node_cpu_limit_cores < host_ncpu)
       or node_throttled_ratio >= 0.3
@@ -88,7 +90,7 @@ causes:
     title: a full delivery queue
     component: delivery
     consequence: true
-    # Deliveries do not drain, so the queue before them fills up, too.
+    # When the delivery queue does not drain, the queue that feeds it also fills up.
     when: recipient_queue_fill >= 0.9 and append_handoff_fill >= 0.9
     category: {failed_sends: delivery_path, failed_receives: delivery_path, capacity: delivery_path}
     message:
@@ -99,7 +101,7 @@ causes:
   - element: stuck_device
     title: a disk that does not respond
     component: storage_commit
-    # On a CPU-saturated host commits time out, too.
+    # A CPU-saturated host is excluded, because a lack of CPU time also causes commit timeouts.
     when: storage_errors > 0 and not seen(host_cpu_busy >= 0.9)
     nodes: [storage_errors > 0]
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}

@@ -1,15 +1,15 @@
 ---
-# Network paths between two nodes, and between clients and a node. A node is only blamed when nearly all failures name
-# it: on a busy host one node of three gets up to 62 % of them by chance (busy3).
+# Network problems between nodes, or between clients and a node. A node is reported only if nearly all failures involve
+# it. On a busy host, one of three nodes can account for up to 62 % of the failures by chance (incident busy3).
 schema_version: 1
 causes:
   - element: cluster_link
     title: a bad network link between a node and its peers
     component: transport
     node: true
-    # TCP loses half of its rate well below 2 % of packet loss (Mathis 1997). Calls to healthy nodes differ by a factor
-    # of up to 1.6, on busy hosts, too; calls over a bad link by 80 and more.
-    # A node whose code is slow makes its peers fail, too. But then TCP and the pushes in both directions are fine.
+    # TCP throughput halves at well below 2 % packet loss (Mathis 1997). The latency of calls to healthy nodes differs
+    # by a factor of up to 1.6, even on busy hosts. With a faulty link, the factor is 80 or more. Slow code on a node
+    # also causes failures on its peers, but then TCP and the pushes in both directions are normal.
     when: >-
       ((peers_reporting_failures >= 2 and peer_reported_failure_share >= 0.8)
       or link_failure_suspected == true
@@ -45,10 +45,10 @@ causes:
     title: sends that do not reach a node
     component: connections
     node: true
-    # The node's clients are connected, but half of their sends are missing (at most 22 % in healthy runs).
-    # Retransmissions by both the simulator and a single node indicate packet loss between them. Three such runs had 102
-    # to 1107 retransmitted segments; other runs in which the simulator retransmitted 2 % had none.
-    # A node that holds its sends for the clients' whole timeout (5 s) gets few new ones, too.
+    # The node's clients are connected, but half of their sends are missing. In healthy runs, at most 22 % are missing.
+    # If both the simulator and a single node retransmit, packets are lost between them. Three such runs had 102 to 1107
+    # retransmitted segments, while other runs in which the simulator retransmitted 2 % had none. A node that delays
+    # sends for the whole client timeout of 5 s is excluded, because it also receives few new sends.
     when: >-
       (sends_missing_vs_peers >= 0.5 and sendack_errors == 0 and not seen(send_server_latency_mean >= 5))
       or (lone_retransmits >= 20 and sim_tcp_retransmit_ratio >= 0.02)
@@ -68,9 +68,9 @@ causes:
     component: node_process
     consequence: true
     node: true
-    # What slows it down is not recorded. Healthy nodes differ by up to 1.3, 1.7 and 1.6 in these three, on
-    # busy hosts, too.
-    # If its commits take longer than its pushes, which need no disk, it is the disk.
+    # The node is slow, but the evidence does not show why. Between healthy nodes, push, append and commit latency
+    # differ by factors of up to 1.3, 1.7 and 1.6, even on busy hosts. Pushes do not use the disk, so commits that are
+    # much slower than pushes indicate a slow disk instead.
     when: >-
       push_rpc_latency_to_vs_others >= 1.8 and append_vs_peers >= 1.8 and storage_commit_vs_peers >= 1.8
       and not seen(commit_vs_push >= 1.5)
@@ -87,8 +87,9 @@ causes:
     component: channel_append
     consequence: true
     node: true
-    # A full queue refuses appends while others wait for seconds. A channel that refuses them although the queue is
-    # idle is stuck: 5 of 250 channels were, after the connections between the nodes had broken once.
+    # When the queue is full, some appends are refused and others wait for seconds. If appends are refused while the
+    # queue is idle, a channel is stuck. In one run, 5 of 250 channels were stuck after the connections between the
+    # nodes were interrupted.
     when: append_errors_backpressured >= 20 and append_pool_wait_mean < 0.1
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: server_hot_path}
     message:
@@ -102,8 +103,9 @@ causes:
     title: names of nodes that cannot be resolved
     component: transport
     node: true
-    # After a restart, peers log up to 3 of these, and up to 58 after a node was killed, since Docker forgets its name.
-    # Both are found before this. Without working names, each node logged over 400.
+    # When name resolution was broken, each node logged over 400 failed lookups. Nodes also log up to 3 after a peer
+    # restarts, and up to 58 after a peer is killed, because Docker removes its DNS name. Earlier causes detect both of
+    # these events.
     when: name_lookups_failed >= 20
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:
@@ -115,7 +117,7 @@ causes:
     title: reset connections between a node and its peers
     component: transport
     node: true
-    # Healthy nodes reset up to 3 in a minute.
+    # Healthy nodes reset up to 3 connections per minute.
     when: peer_resets >= 10
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: distributed_lag}
     message:

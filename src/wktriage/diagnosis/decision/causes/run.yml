@@ -131,7 +131,7 @@ causes:
     incidents: [workload-refused]
     hypothesis: fix_simulator_start
 
-  # For evidence that has no restarts, such as that of WuKongIM's own script.
+  # This cause applies to evidence that does not record restarts, such as the output of WuKongIM's own script.
   - element: workload_refused
     title: a workload that the simulator refuses
     component: client
@@ -174,7 +174,7 @@ causes:
   - element: nothing_sent
     title: a simulator that sends nothing
     component: client
-    # The simulator publishes its counters every 10 s: with less than a message in that time there is nothing to
+    # The simulator publishes its counters every 10 s. A load of less than one message per interval is too low to
     # analyze.
     when: >-
       sim_ever_running == true and send_errors == 0 and window_seconds >= 20

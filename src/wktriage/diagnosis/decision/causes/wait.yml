@@ -1,7 +1,8 @@
 ---
-# What messages wait for. The slowest stage is checked first. Of the causes that serve a stage, the first that holds
-# wins: limits that do not depend on the machine, then the machine, then the rest. Each needs evidence of its own: that
-# a stage is slow proves nothing about its disk, its network or its pool.
+# Causes of high latency. The slowest stage is checked first, and its first matching cause is reported. Limits that do
+# not depend on the machine come first, followed by the machine's resources and then all other causes. Each cause needs
+# its own evidence, because a slow stage alone does not show whether the disk, the network or a worker pool is
+# responsible.
 schema_version: 1
 causes:
   - element: channel_creation
@@ -23,9 +24,9 @@ causes:
     component: client
     serves: [create]
     seconds: channel_create_mean
-    # The servers collect creations for 500 ms on purpose (metaCreateBatchCollectWait), and then need under 100 ms. With
-    # more than that, or if anything else is late, they are slow besides.
-    # The share is a lower bound: 0.86 and more in runs of unchanged code.
+    # The servers deliberately batch channel creations for 500 ms (metaCreateBatchCollectWait), and process a batch in
+    # under 100 ms. If creation takes longer, or other operations are also late, batching is not the only cause. The
+    # measured share is a lower bound. It was at least 0.86 in runs of unmodified code.
     when: >-
       (seen(gate_hot_over_p99 > 0.01) or seen(gate_hot_over_p95 > 0.05))
       and gate_hot_creating_share >= 0.75 and gate_creation_mean <= 0.75
@@ -46,7 +47,8 @@ causes:
     component: channel_append
     consequence: true
     serves: [route]
-    # At 65 % utilisation the mean wait is about twice the service time (M/M/1). Healthy: 0.001.
+    # At 65 % utilization, the mean wait is about twice the service time (M/M/1 queue). In healthy runs, the utilization
+    # is about 0.1 %.
     when: effect_pool_busy >= 0.65 and not seen(append_mean > 0.1)
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
@@ -60,7 +62,7 @@ causes:
     component: storage_commit
     serves: [create, append_pool, own_store, followers, append_rest]
     seconds: storage_collect_mean
-    # Default: 1 ms. On a busy host up to 16 ms.
+    # By default, a node waits 1 ms to batch commits. On a busy host, the wait can reach 16 ms.
     when: storage_collect_mean >= 0.03
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
@@ -75,16 +77,18 @@ causes:
     component: storage_commit
     serves: [create, route, append_pool, own_store, followers, append_rest]
     seconds: storage_commit_mean
-    # The time of a commit includes waiting for a CPU. The kernel says how much of it the disk took; on a busy host half
-    # of that may be waiting for a CPU, too. Without this figure, compare with a push, which needs no disk: if CPU is
-    # short, it takes 2 to 6 times as long as a commit; if the disk is slow, a third or less. The same shows a limit on
-    # the volume that holds writes back, which the kernel does not count as disk time, unless the host is busy.
-    # A node whose disk is very slow makes so few commits that their mean over all nodes is normal.
+    # Commit latency includes time spent waiting for a CPU, so the rule checks the share that the kernel counts as disk
+    # time. On a busy host, half of that share can still be CPU wait.
+    # If the share is unknown, the rule compares commits with pushes, which do not use the disk. A push takes 2 to 6
+    # times as long as a commit on a CPU-saturated host, but at most a third as long with a slow disk. Unless the host
+    # is busy, this comparison also detects a throttled volume, whose delay the kernel does not count as disk time.
+    # Each node is also checked separately, because a node with a very slow disk makes too few commits to affect the
+    # cluster's mean.
     when: >-
       (storage_commit_mean >= 0.015 or any_node(storage_commit_mean >= 0.015 and storage_commit_vs_peers >= 3))
       and (storage_device_share >= 0.8
       or commit_vs_push >= 1.5 and (not known(storage_device_share) or host_cpu_busy < 0.8))
-    # Healthy: 1.7 at most, on busy hosts, too.
+    # The commit latency of healthy nodes differs by a factor of at most 1.7, even on busy hosts.
     nodes: [storage_commit_vs_peers >= 3]
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
@@ -118,11 +122,12 @@ causes:
     title: a CPU-saturated host
     component: host
     serves: [client, gateway, create, route, append_pool, own_store, followers, append_rest, delivery]
-    # The containers are only a part of what a host runs, so 85 % for them is a full host. 80 % is not (batches).
-    # If the host's CPU is not recorded: with free CPU a push, which needs no disk, takes 2 to 16 ms and a commit up to
-    # 7 ms. If both are slow, it is the CPU, which both need.
-    # From 80 % on, work waits longer for one of two CPUs than it runs (M/M/2). Storing an append takes 4 to 17 ms on a
-    # host with free CPU: if it takes longer although the disk is fast, it waits for a CPU, or for the network.
+    # The host also runs other processes, so it is saturated when the containers use 85 % of its CPU. At 80 %, the host
+    # was not saturated (incident batches).
+    # Above 80 % utilization of two CPUs, a task waits longer than it runs (M/M/2 queue). Storing an append normally
+    # takes 4 to 17 ms. If it takes longer with a fast disk, it is waiting for a CPU or the network.
+    # If the host's CPU usage was not recorded, the rule uses latencies. A push normally takes 2 to 16 ms, and a commit
+    # up to 7 ms. If both are slow, the cause is the CPU, which is the resource that they share.
     when: >-
       host_cpu_busy >= 0.9 or containers_cpu_of_host >= 0.85
       or (host_cpu_busy >= 0.8 and store_task_mean >= 0.03
@@ -168,8 +173,9 @@ causes:
     consequence: true
     serves: [client, create]
     seconds: gate_time_outside_servers
-    # Undisturbed: up to 0.013 s. Creating channels is always this load's slowest stage; it takes up to 0.75 s.
-    # A worker that stalls at times hardly moves the mean, but then only the clients have late sends.
+    # In healthy runs, a send spends up to 0.013 s outside the servers. Channel creation is always the slowest stage of
+    # this load, and takes up to 0.75 s. A worker that stalls occasionally has little effect on the mean, so the rule
+    # also checks for sends that only the clients measured as late.
     when: >-
       seen(gate_time_outside_servers >= 0.05
       or gate_time_outside_servers >= 0.02 and gate_late_only_at_clients >= 0.9 and dispatch_wait_mean < 0.02)
@@ -188,9 +194,9 @@ causes:
     component: transport
     serves: [route, followers, delivery]
     seconds: push_rpc_latency_mean
-    # A push needs the network, but no disk and no lock. With free CPU it takes 2 to 16 ms. TCP loses half of its rate
-    # well below 2 % of packet loss (Mathis 1997). A lack of CPU slows commits down, too: then a push takes 2 to 6 times
-    # as long as a commit, not 10 times.
+    # A push uses the network, but no disk or lock, and normally takes 2 to 16 ms. TCP throughput halves at well below 2
+    # % packet loss (Mathis 1997). CPU saturation also slows down commits, so a push then takes only 2 to 6 times as
+    # long as a commit. A factor of 10 indicates a network problem.
     when: >-
       all_nodes(node_tcp_retransmit_ratio >= 0.02)
       or all_nodes(push_rpc_latency_to_mean >= 0.04)
@@ -220,8 +226,8 @@ causes:
     consequence: true
     serves: [append_pool]
     seconds: append_pool_wait_mean
-    # At 65 % utilisation the mean wait is about twice the service time (M/M/1).
-    # If each append takes long, there are enough workers, and what they wait for is the cause.
+    # At 65 % utilization, the mean wait is about twice the service time (M/M/1 queue). If the individual appends are
+    # slow, the cause is the resource that they wait for, not the number of workers.
     when: >-
       (append_pool_wait_share >= 0.3 and worker_saturation >= 0.65 or worker_saturation >= 0.9)
       and not seen(known(host_cpu_busy) and store_task_mean >= 0.03)
@@ -236,7 +242,8 @@ causes:
     title: messages that queue for their channel
     component: channel_append
     serves: [route]
-    # A channel has one append in flight. With two messages for each channel in the servers, one of them always waits.
+    # Each channel runs one append at a time. If the servers hold two messages per channel, one message is always
+    # waiting.
     when: sends_in_servers_per_channel >= 2
     category: {capacity: server_hot_path}
     message:
