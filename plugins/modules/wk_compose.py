@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import json
 import os
+import re
+from datetime import datetime
 from functools import partial
 from typing import Any
 
@@ -24,12 +26,25 @@ def compose(params: dict[str, Any], *args: str) -> list[str]:
     return ["compose", "--project-name", params["project"], *files, "--profile", "dev-sim", *args]
 
 
+def is_current(image: dict[str, Any], source: str, changed_at: float) -> bool:
+    """Return whether an image is up to date with the checkout; False if that is unknown.
+
+    Our own images have the state of their source code in a label. An image that the user built
+    must be newer than ``changed_at``, the last change of the code in epoch seconds.
+    """
+    built_from = wk_docker.label(image, SOURCE_LABEL)
+    if built_from:
+        return built_from == source
+    if not changed_at or not image.get("Created"):
+        return False
+    created = re.sub(r"\.\d+", "", image["Created"])  # strptime cannot parse nanoseconds.
+    return datetime.strptime(created, "%Y-%m-%dT%H:%M:%S%z").timestamp() >= changed_at
+
+
 def built(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Build the image if the policy requires it, and report its id."""
     image, source = wk_docker.image(params["image"]), params["source"]
-    # An image that we built is outdated when the checkout has changed since. Other images belong to
-    # the user, and we don't know what they contain.
-    outdated = image is None or wk_docker.label(image, SOURCE_LABEL) not in ("", source)
+    outdated = image is None or not is_current(image, source, params["source_changed_at"])
     changed = params["build"] == "always" or (params["build"] == "auto" and outdated)
     if check_mode:
         return {"changed": changed}
@@ -123,6 +138,7 @@ SPEC: dict[str, Any] = {
         "image": {"type": "str"},
         "build": {"type": "str", "choices": ["auto", "always", "never"], "default": "never"},
         "source": {"type": "str", "default": ""},
+        "source_changed_at": {"type": "float", "default": 0},
         "data": {"type": "dict"},
         "env": {"type": "dict", "default": {}},
         "query": {"type": "dict"},

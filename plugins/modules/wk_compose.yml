@@ -34,7 +34,9 @@ DOCUMENTATION:
       description: The name of the image. A container of this image is also used to delete data that is owned by root.
       type: str
     build:
-      description: When to build. V(auto) builds a missing image, and one that was built from another O(source).
+      description: >-
+        When to build. V(auto) builds the image if it is missing, if it was built from another O(source), or if it has
+        no source label and is older than O(source_changed_at).
       type: str
       choices: [auto, always, never]
       default: never
@@ -42,6 +44,10 @@ DOCUMENTATION:
       description: Identifies the state of the checkout. It becomes a label of the image.
       type: str
       default: ""
+    source_changed_at:
+      description: When the code last changed, in epoch seconds. With V(0), every image without a label is outdated.
+      type: float
+      default: 0
     data:
       description:
         - >-

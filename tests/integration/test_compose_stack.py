@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +13,7 @@ from ansible.module_utils import wk_docker, wk_lease
 from ansible.modules import wk_compose, wk_members, wk_wkbench
 from msgspec.structs import replace
 from tests.support.composefakes import Stack, stack
+from tests.support.repositories import commit, git
 from tests.support.stackfakes import FakeDocker, asks, make_checkout
 from tests.support.stackfakes import docker as docker
 
@@ -78,7 +80,7 @@ def test_wkbench_runs_in_the_simulators_container_and_the_engine_keeps_no_token(
 def test_binaries_are_hashed_once_for_an_image_unless_they_are_mounted(docker: FakeDocker) -> None:
     def copies() -> int:
         docker.commands.clear()
-        assert stack(docker).create()["binaries"] == expected
+        assert stack(docker, stack_build="never").create()["binaries"] == expected
         return sum(command[0] == "cp" for command in docker.commands)
 
     expected = {n: hashlib.sha256(n.encode()).hexdigest() for n in ("wukongim", "wkbench")}
@@ -88,7 +90,7 @@ def test_binaries_are_hashed_once_for_an_image_unless_they_are_mounted(docker: F
     docker.mounts = [{"Destination": "/usr/local/bin/wkbench"}]
     assert (copies(), copies()) == (1, 1)
     docker.program = "sh"  # a wrapper hides which program it is
-    assert stack(docker).create()["binaries"] == {}
+    assert stack(docker, stack_build="never").create()["binaries"] == {}
 
 
 @pytest.mark.parametrize("nodes", [1, 3, 5])
@@ -208,7 +210,7 @@ def test_the_preset_is_the_checkouts_file_with_the_requested_load(docker: FakeDo
     ("policy", "image", "built_from", "builds"),
     [
         ("auto", None, "", True),
-        ("auto", "sha256:abc", "", False),
+        ("auto", "sha256:abc", "", True),  # Without git, the age of the code is unknown.
         ("auto", "sha256:abc", "some other state", True),
         ("always", "sha256:abc", "", True),
         ("never", "sha256:abc", "some other state", False),
@@ -220,6 +222,27 @@ def test_build_policy(
     docker.image, docker.image_labels = image, {wk_compose.SOURCE_LABEL: built_from}
     assert stack(docker, stack_build=policy).create()["image_built"] is builds
     assert docker.ran("compose", "build") is builds
+
+
+@pytest.mark.parametrize(
+    ("policy", "hours", "builds"), [("auto", -1, True), ("auto", 1, False), ("never", -1, False)]
+)
+def test_the_users_image_is_rebuilt_if_it_is_older_than_the_code(
+    docker: FakeDocker, policy: str, hours: int, builds: bool
+) -> None:
+    git(docker.checkout, "init")
+    commit(docker.checkout, "first", a_go="1")
+    now = datetime.now(timezone(timedelta(hours=8)))
+    docker.image_created = (now + timedelta(hours=hours)).isoformat()
+    assert stack(docker, stack_build=policy).create()["image_built"] is builds
+
+
+def test_a_compose_file_without_a_build_section_reports_no_build(docker: FakeDocker) -> None:
+    services = read_services(docker.checkout)
+    for service in services.values():
+        service.pop("build", None)
+    (docker.checkout / "docker-compose.yml").write_text(yaml.safe_dump({"services": services}))
+    assert not stack(docker, stack_build="always").create()["image_built"]
 
 
 def test_clean_empties_and_accumulated_keeps(docker: FakeDocker, tmp_path: Path) -> None:

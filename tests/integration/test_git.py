@@ -36,6 +36,20 @@ def test_uncommitted_changes_have_a_mark_of_their_own(tmp_path: Path) -> None:
     assert git_state(root).changed == {"a.txt": None}
 
 
+def test_untracked_go_files_change_the_mark(tmp_path: Path) -> None:
+    root = tmp_path / "checkout"
+    commit(root, "first", a_go="1")
+    marks = {git_state(root).mark}
+    (root / "app.log").write_text("1")
+    assert git_state(root).mark in marks
+    (root / "pkg").mkdir()
+    for content in ("1", "2"):
+        (root / "pkg/new.go").write_text(content)
+        marks.add(git_state(root).mark)
+    assert len(marks) == 3
+    assert list(git_state(root).changed) == ["pkg/new.go"]
+
+
 def test_a_sparse_checkout_that_lacks_other_files_has_a_working_tree(tmp_path: Path) -> None:
     root = tmp_path / "checkout"
     commit(root, "first", a_go="1", picture_png="2")

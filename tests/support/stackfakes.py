@@ -96,6 +96,7 @@ class FakeDocker:
     def __init__(self, checkout: Path) -> None:
         self.checkout = checkout
         self.image: str | None = "sha256:abc"
+        self.image_created = "2020-01-01T00:00:00.123456789Z"
         self.mounts: list[dict[str, str]] = []
         self.image_labels: dict[str, str] = {}
         self.containers: dict[str, dict[str, Any]] = {}
@@ -154,7 +155,8 @@ class FakeDocker:
                 raise wk_docker.DockerError(
                     "`docker image inspect` failed: Error: No such image: x"
                 )
-            return json.dumps([{"Id": self.image, "Config": {"Labels": self.image_labels}}])
+            config = {"Labels": self.image_labels}
+            return json.dumps([{"Id": self.image, "Created": self.image_created, "Config": config}])
         if command[0] == "inspect":
             return json.dumps([self.containers[i] for i in command[3:]])
         if command[0] in ("start", "stop"):

@@ -19,6 +19,8 @@ from wktriage.core.errors import InfraError, UsageError
 GIT_SECONDS = 120
 CODE = ("--", ".", ":(exclude)*.md")
 """Path arguments that exclude documentation."""
+NEW_GO_FILES = ("--others", "--exclude-standard", "--", "*.go", ":(exclude)*_test.go")
+"""Arguments of ``git ls-files`` that select untracked Go files, except tests."""
 WORKING_TREE = "working-tree"
 """The ref that stands for a checkout with its uncommitted changes."""
 CHANGED_CAP = 50
@@ -30,8 +32,8 @@ class GitState:
     """Branch, revision and uncommitted changes of a checkout; None where git can't tell.
 
     ``status`` is the output of ``git status --short``, ``diff_sha256`` the hash of the diff against
-    the revision, without documentation. ``changed`` has the sha256 of each changed file, None for a
-    deleted one.
+    the revision, including untracked Go files but no documentation. ``changed`` has the sha256 of
+    each changed file, or None if the file was deleted.
     """
 
     branch: str | None
@@ -67,17 +69,20 @@ def git_state(checkout: Path) -> GitState:
     branch, revision = text("rev-parse", "--abbrev-ref", "HEAD"), text("rev-parse", "HEAD")
     diff = git("diff", "HEAD", "--binary", *CODE)
     names = (text("diff", "HEAD", "--name-only", "-z") or "").split("\0")[:-1]
-    files = {name: checkout / name for name in names[:CHANGED_CAP]}
+    untracked = (text("ls-files", "-z", *NEW_GO_FILES) or "").split("\0")[:-1]
+    if diff is not None:
+        diff += "".join(f"{name}\0{_sha256(checkout / name)}\0" for name in untracked).encode()
     return GitState(
         branch=branch.strip() if branch else None,
         revision=revision.strip() if revision else None,
         status=text("status", "--short"),
         diff_sha256=None if diff is None else hashlib.sha256(diff).hexdigest(),
-        changed={
-            name: hashlib.sha256(file.read_bytes()).hexdigest() if file.is_file() else None
-            for name, file in files.items()
-        },
+        changed={name: _sha256(checkout / name) for name in (names + untracked)[:CHANGED_CAP]},
     )
+
+
+def _sha256(file: Path) -> str | None:
+    return hashlib.sha256(file.read_bytes()).hexdigest() if file.is_file() else None
 
 
 def strings_in_code(checkout: Path, strings: Sequence[str]) -> tuple[str, ...]:
@@ -94,10 +99,9 @@ def changed_at(checkout: Path) -> float:
     InfraError if git cannot be run.
     """
     code = (*CODE, ":(exclude)*_test.go")
-    new = ("--others", "--exclude-standard", "--", "*.go", code[-1])
     committed = run(checkout, "log", "-1", "--no-show-signature", "--format=%ct", *code).stdout
     times = [float(committed or 0)]
-    for selection in (code, new):
+    for selection in (code, NEW_GO_FILES):
         for name in run(checkout, "ls-files", "-z", *selection).stdout.split(b"\0")[:-1]:
             with contextlib.suppress(OSError):  # deleted, or outside of a sparse checkout
                 times.append((checkout / os.fsdecode(name)).lstat().st_mtime)

@@ -8,6 +8,7 @@
     image: "{{ stack_plan.image }}"
     build: "{{ stack_plan.build }}"
     source: "{{ stack_plan.source }}"
+    source_changed_at: "{{ stack_plan.source_changed_at }}"
   register: stack_image
 
 - name: Inspect the stack

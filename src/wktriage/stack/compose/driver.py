@@ -20,7 +20,7 @@ from wkhost import wk_data_root, wk_docker, wk_supervisor
 from wktriage.core import versions
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
-from wktriage.core.git import git_state, strings_in_code
+from wktriage.core.git import changed_at, git_state, strings_in_code
 from wktriage.core.json_files import read_object, write_object
 from wktriage.core.settings import CHECKOUT, COMMAND
 from wktriage.core.topology import Worker
@@ -122,11 +122,12 @@ class ComposeDriver(Driver):
         """Say which code the nodes will run: a git ref, the working tree, or an existing image."""
         if request.code:
             return super().describe_code(request)
-        own = Project.from_request(request)
-        buildable = not own.remote and _services(request)[own.nodes[0]].get("build")
-        if buildable and request.stack_build != "never":
+        image, build = _image(request), _build_policy(request)
+        if build == "always":
             return f"a build of the working tree of {request.checkout}"
-        return f"the existing image {_image(request)}; nothing is built"
+        if build == "auto":
+            return f"the image {image}, which is built from {request.checkout} if it is out of date"
+        return f"the existing image {image}; nothing is built"
 
     def ports(self, request: Request) -> list[int]:
         """Return the host ports that the compose file publishes, and that of the load's status."""
@@ -219,14 +220,16 @@ class ComposeDriver(Driver):
                 }
             )
         settings = sim_settings(services, checkout)
-        build = "never" if remote or request.code else request.stack_build
+        build = _build_policy(request)
+        source = None if build == "never" else git_state(checkout).mark
         return {
             "directory": str(top),
             "compose_file": str((top if remote else checkout) / COMPOSE_FILE),
             "copies": copies if remote else [],
             "image": _image(request),
             "build": build,
-            "source": "" if build == "never" else git_state(checkout).mark or "",
+            "source": source or "",
+            "source_changed_at": changed_at(checkout) if source else 0,
             "query": versions.QUERY,
             "node_env": detected.node_env,
             # With a prefix, since Compose is a Go program and would obey GOMEMLIMIT itself.
@@ -339,6 +342,14 @@ def _configs(request: Request) -> dict[str, NodeConfig]:
 
 def _image(request: Request) -> str:
     return request.code.image if request.code else image_of(_services(request))
+
+
+def _build_policy(request: Request) -> str:
+    """Return the requested build policy, or "never" if Compose cannot build this run's image."""
+    own = Project.from_request(request)
+    if own.remote or request.code or not _services(request)[own.nodes[0]].get("build"):
+        return "never"
+    return request.stack_build
 
 
 def _detect_in_image(request: Request, site: Site) -> Detected:
