@@ -168,7 +168,7 @@ def other_code(then: Mapping[str, Any], now: Mapping[str, Any], checkout: str | 
         return f"image {inputs.get('image')} instead of {now.get('image')}"
     changed = git_state(Path(checkout).expanduser()).changed if checkout else {}
     files = {name for name in {*before, *changed} if before.get(name) != changed.get(name)}
-    undo = " (git stash)" if inputs.get("git_diff_sha256") == codes.CLEAN_DIFF else ""
+    undo = " (git stash -u)" if inputs.get("git_diff_sha256") == codes.CLEAN_DIFF else ""
     return f"{revision} is checked out, but its working tree differs in {_some(files)}{undo}"
 
 
