@@ -79,7 +79,7 @@ def unpack(
     directories: set[PurePosixPath] = set()
     total = number = 0
     try:
-        for tar, member in _members(archive, limits):
+        for tar, member in members(archive, limits):
             number += 1
             total += max(0, member.size)
             if number + len(directories) > limits.members or total > limits.total_bytes:
@@ -161,7 +161,7 @@ class _Bounded:
         return data
 
 
-def _members(archive: Path, limits: Limits) -> Iterator[tuple[tarfile.TarFile, tarfile.TarInfo]]:
+def members(archive: Path, limits: Limits) -> Iterator[tuple[tarfile.TarFile, tarfile.TarInfo]]:
     """Yield the open archive with each of its members, within the limits."""
     most = 2 * limits.total_bytes + 4096 * limits.members + _BLOCK
     with archive.open("rb") as handle:

@@ -50,7 +50,7 @@ def test_a_status_that_ends_early_with_a_whole_row_is_no_all_clear(tmp_path: Pat
     root = copied("baseline", tmp_path / "run")
     rows = (root / "status.jsonl").read_text().splitlines(keepends=True)
     (root / "status.jsonl").write_text("".join(rows[: len(rows) // 2]))
-    assert "sends" in [gap.check for gap in checks.gaps(Bundle.open(root), run()) if gap.due]
+    assert "sends" in [gap.check for gap in checks.gaps(Bundle.open(root), run(), {}) if gap.due]
 
 
 @pytest.mark.parametrize(("gateway", "possible"), [(0.9, True), (0.3, False)])

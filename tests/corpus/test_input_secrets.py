@@ -3,20 +3,21 @@
 from __future__ import annotations
 
 import hashlib
+import io
 import re
 import shutil
 import tarfile
 from collections.abc import Mapping
 from pathlib import Path
 
-import msgspec
 import pytest
 from tests.support.incidents import wktriage
 from tests.support.wrappings import real
 
 from wktriage import redaction
-from wktriage.bundle import client_events, client_history
+from wktriage.bundle import client_events
 from wktriage.bundle.bundle import Bundle
+from wktriage.client.users import HistoryWriter
 from wktriage.core.yaml_files import read_mapping
 from wktriage.importers.archive import gathered
 from wktriage.redaction.pseudonyms import Pseudonyms
@@ -96,14 +97,23 @@ def test_no_sentence_of_ours_loses_a_word_next_to_a_quotation_about_a_secret() -
             assert redaction.redact_sentence(sentence) == sentence
 
 
-def test_a_real_users_message_in_the_client_history_is_not_exported() -> None:
+def test_a_real_users_message_in_the_client_history_is_not_stored() -> None:
     stored = client_events.Stored(1, "m1", "ours"), client_events.Stored(2, "x", "private")
-    events = [
+    events: list[client_events.Event] = [
         client_events.Send(1, "m1", "g", "u", "ours"),
         client_events.Delivery(2, 1, "x", "room42", "alice7731", 1, "private"),
         client_events.Read(3, 3, "g", "wk-node1", messages=stored),
     ]
-    history = msgspec.json.Encoder().encode_lines(events) + b'{"payload":"private'
-    history = b"".join(client_history.without_foreign_payloads(history))
-    sent = Pseudonyms(b"key").replace(client_events.HISTORY, history).decode()
-    assert re.findall("ours|private|room42|alice", sent) == ["ours", "ours"]
+    writer = HistoryWriter(file := io.BytesIO())
+    for event in events:
+        writer.add(event)
+    assert b"private" not in file.getvalue()
+    sent = Pseudonyms(b"key").replace(client_events.HISTORY, file.getvalue()).decode()
+    assert re.findall("ours|room42|alice", sent) == ["ours", "ours"]
+
+
+def test_from_and_to_lose_user_ids_but_keep_nodes_and_times() -> None:
+    pseudonyms = Pseudonyms(b"key", "wk-node1")
+    assert "alice" not in pseudonyms.text(r'{"from":"alice77","body":"{\"to\": \"alice88\"}"}')
+    kept = '{"from":"wk-node1","to":"2026-01-02T03:04:05Z"}'
+    assert pseudonyms.text(kept) == kept

@@ -143,10 +143,11 @@ def test_verify_fix_runs_the_test_the_comparison_and_the_scenarios(machine: Mach
     assert machine.case.document.verification is None
     machine.learn_noise()
 
-    assert machine.run(words).returncode == 0
+    # Every step passes, but the stand-in has no execution trace for the delivery time.
+    assert machine.run(words).returncode == 4
     document = machine.case.document
     assert document.verification is not None
-    assert document.verification.outcome == "verified"
+    assert document.verification.outcome == "not_measured"
     assert document.trials[: len(finished)] == finished
     assert [trial.series for trial in document.trials if trial.excluded is None] == [
         f"commits/{base}/{fix}",

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import gzip
 import json
+import tarfile
 from pathlib import Path
 from typing import Any
 
@@ -300,3 +302,13 @@ def test_a_release_needs_no_inventory(
 def test_compose_refuses_a_release_instead_of_running_the_checkout(docker: FakeDocker) -> None:
     with pytest.raises(UsageError, match="-i processes"):
         asks(docker.checkout, wukongim_release="3.0.0")
+
+
+@pytest.mark.parametrize("name", ["wukongim", "padding"])
+def test_a_huge_release_is_refused_before_it_is_unpacked(tmp_path: Path, name: str) -> None:
+    member, archive = tarfile.TarInfo(name), tmp_path / "huge.tar.gz"
+    member.size = 3 << 30
+    archive.write_bytes(gzip.compress(member.tobuf()))
+    request = ask(tmp_path, here(), wukongim_release=str(archive))
+    with pytest.raises(UsageError, match="too large"):
+        DRIVER.place(request, Site(tmp_path, reports=inspected(request)))

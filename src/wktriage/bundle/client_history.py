@@ -6,12 +6,10 @@ would look like a defect of the server, and one missing acknowledgement would hi
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from io import BytesIO
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
-from msgspec.structs import replace
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.client_events import (
@@ -19,15 +17,10 @@ from wktriage.bundle.client_events import (
     HISTORY,
     PLAN,
     ClientPlan,
-    Delivery,
     End,
     Event,
     FaultEvent,
-    Read,
-    Send,
-    Stored,
 )
-from wktriage.core.text import HIDDEN
 
 MAX_HISTORY_BYTES = 100_000_000
 """The size of the largest history that is read. The client writes about 1.5 MB per minute."""
@@ -37,8 +30,6 @@ MAX_SMALL_FILE_BYTES = 100_000
 
 MEMORY_FACTOR = 4
 """The estimated bytes of memory that the events and their index need per byte of the file."""
-
-_Message = TypeVar("_Message", Delivery, Stored)
 
 
 class UnusableHistoryError(Exception):
@@ -79,30 +70,6 @@ def read_events(bundle: Bundle) -> list[Event]:
             f"{HISTORY} has {len(events) - 1} events, but the client wrote {end.events}"
         )
     return events
-
-
-def without_foreign_payloads(history: bytes) -> Iterator[bytes]:
-    """Yield the lines of a client history without the payloads that the client did not send.
-
-    On an attached cluster, a message that reaches the wrong receiver may be a real user's.
-    """
-    decoder, sent = msgspec.json.Decoder(Event), set[str]()
-
-    def masked(message: _Message) -> _Message:
-        return message if message.payload in sent else replace(message, payload=HIDDEN)
-
-    for line in BytesIO(history):
-        try:
-            event = decoder.decode(line)
-        except (msgspec.DecodeError, ValueError, RecursionError):
-            event = HIDDEN
-        if isinstance(event, Send):
-            sent.add(event.payload)
-        elif isinstance(event, Delivery):
-            event = masked(event)
-        elif isinstance(event, Read):
-            event = replace(event, messages=tuple(map(masked, event.messages)))
-        yield msgspec.json.encode(event) + b"\n"
 
 
 def _rows(bundle: Bundle, file: str, kind: Any, max_bytes: int) -> list[Any]:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import BinaryIO
 
 import msgspec
+from msgspec.structs import replace
 
 from wkcollect.http import describe
 from wktriage.bundle import client_events as events
@@ -41,6 +42,7 @@ class HistoryWriter:
         self.events: list[events.Event] = []
         self.connection_numbers = itertools.count(1)
         self._file = file
+        self._own_payloads = {wkproto.UNDECRYPTABLE.decode()}
         self._epoch = time.time() - time.monotonic()
 
     def now(self) -> float:
@@ -48,9 +50,22 @@ class HistoryWriter:
         return round(self._epoch + time.monotonic(), 4)
 
     def add(self, event: events.Event) -> None:
-        """Record an event."""
+        """Record an event. A payload that this client did not send is replaced by its length.
+
+        On an attached cluster, a message that reaches the wrong receiver may be a real user's.
+        """
+        if isinstance(event, events.Send):
+            self._own_payloads.add(event.payload)
+        elif isinstance(event, events.Delivery):
+            event = replace(event, payload=self._masked(event.payload))
+        elif isinstance(event, events.Read):
+            stored = (replace(each, payload=self._masked(each.payload)) for each in event.messages)
+            event = replace(event, messages=tuple(stored))
         self.events.append(event)
         self._file.write(msgspec.json.encode(event) + b"\n")
+
+    def _masked(self, payload: str) -> str:
+        return payload if payload in self._own_payloads else f"({len(payload)} unknown characters)"
 
 
 def person_channel(one: str, other: str) -> str:

@@ -33,6 +33,7 @@ PERSON, GROUP = 1, 2
 
 _HAS_SERVER_VERSION = 0x01  # a flag of CONNACK
 _HAS_TOPIC, _NOT_ENCRYPTED = 0x08, 0x10  # settings of a message
+UNDECRYPTABLE = b"(cannot be decrypted)"
 _LENGTH_BYTES = 3  # limits a frame to 2 MiB; a payload has at most 32 KiB
 
 
@@ -241,7 +242,7 @@ class Session:
             try:
                 payload = self._encryption.decrypt(payload)
             except ValueError:
-                payload = b"(cannot be decrypted)"
+                payload = UNDECRYPTABLE
         self._write(Type.RECVACK, struct.pack(">QQ", message_id, seq))
         return Received(sender, channel_id, channel_type, client_msg_no, seq, payload)
 

@@ -64,6 +64,7 @@ Check = Literal[
     "gate_files",
     "client",
     "load_recovery",
+    "steady_state",
     "sends",
     "deliveries",
     "delivery_steps",

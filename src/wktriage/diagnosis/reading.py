@@ -84,13 +84,14 @@ def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) ->
     findings = [finding for finding in found if not finding.changed]
     stages = (bundle.read_json(BASELINE) or {}).get("stages")
     baseline_stages = stages if isinstance(stages, dict) else {}
+    success = inputs.scenario_of(bundle).success
     return Observations(
-        symptom=symptom.find_symptom(signal_set, inputs.scenario_of(bundle).success),
+        symptom=symptom.find_symptom(signal_set, success),
         breakdown=breakdown.latency_breakdown(signal_set, baseline_stages),
         signals=signal_set,
         states=causes.states(signal_set),
         findings=pasted.understood(bundle, findings) if is_standalone else findings,
-        gaps=[] if is_standalone else checks.gaps(bundle, signal_set),
+        gaps=[] if is_standalone else checks.gaps(bundle, signal_set, success),
         changes=[finding for finding in found if finding.changed],
     )
 

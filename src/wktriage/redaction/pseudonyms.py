@@ -41,6 +41,7 @@ _NAMED = re.compile(
         (?:{_ID}|["'](?:actor|operator|keyword))(?P<key_quote>{_QUOTE})?[ \t]*+(?::|=>?)[ \t]*+
             (?={_QUOTE}|\[|(?(key_quote)-?\d|(?!)))
       | "(?:user|sender|recipient|channel)":\ ?(?=")
+      | (?P<party>"(?:from|to){_QUOTE}:\ ?)(?={_QUOTE})
       | (?:{_ID}|{_ROLE}|(?:client|session)\ for)\ (?={_QUOTE})
       | (?:{_ID})(?:[ \t]++=[ \t]*+|[:=]) | (?:{_ROLE}|\bkey)=
       | warm\ channel\ runtime\ | channel\ (?=\S{{1,200}}\ belongs)
@@ -52,6 +53,7 @@ _NAMED = re.compile(
     )""",
     re.IGNORECASE | re.VERBOSE,
 )
+_TIME_OR_AMOUNT = re.compile(r"\d{4}-\d\d-\d\d(?:[T ][\d:.Z+-]+)?|[\d.]+(?:/s|ms|s)")
 _ITEM = re.compile(r"""(?:[^\s"',\\]|\\u)+""")
 _LABELS = re.compile(r"(?:^# labels: |goroutine \d+ [^\]\n]{0,200}labels:)\{.*", re.MULTILINE)
 """The labels of a stack in a goroutine dump, in both of Go's forms of text."""
@@ -207,6 +209,13 @@ class Pseudonyms:
         if (items := match["list"]) is not None:
             mark = "" if re.search("[\"']", items) else mark
             return f"{name}[{_ITEM.sub(lambda item: mark + self._id(item[0]) + mark, items)}"
+        # "from" and "to" also name nodes, addresses and the ends of a range.
+        if (
+            match["party"]
+            and (text := match["quoted"])
+            and (text in self._own or _ADDRESS.match(text) or _TIME_OR_AMOUNT.fullmatch(text))
+        ):
+            return match[0]
         if bare is None:
             return name + match["quote"] + self._id(match["quoted"])
         # Go error messages have the same form, for example "invalid uid: empty".

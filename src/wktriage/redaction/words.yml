@@ -206,7 +206,7 @@ forms:
   # user and password of a URL, then a user alone that is no mere name
   - ':(?:\\?/){2}(?P<value>[^\s"''<>/?#:]{0,200}:(?!\d{1,5}(?:[/?#,]|\Z))[^\s"''<>]{1,300})@'
   - ':(?:\\?/){2}(?P<value>(?=[^@]{0,200}\d)[^\s"''<>@/?#:]{12,300})@'
-  - '(?:rediss?|nats):(?:\\?/){2}(?P<value>[^\s"''<>@/?#:]{1,300})@'
+  - '(?i:rediss?|nats|https?|wss?):(?:\\?/){2}(?P<value>[^\s"''<>@/?#:]{1,300})@'
   # user:password@tcp(host), user:password@/db, user:password@host:port
   - '(?<![\w.+-])[\w.+-]{0,60}:(?P<value>[^\s"''`/]{1,200})@(?=[a-z]{0,9}\(|/[\w?]|[\w.-]{1,100}:\d{2,5}\b)'
   # curl -b name=value

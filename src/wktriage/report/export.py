@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from wktriage import redaction
-from wktriage.bundle import client_events, client_history, layout, manifest
+from wktriage.bundle import layout, manifest
 from wktriage.bundle.bundle import Bundle
 from wktriage.core import evidence_files, private_files
 from wktriage.core.errors import UsageError
@@ -121,10 +121,7 @@ def _copy(bundle: Bundle, root: Path) -> list[str]:
     for file in files:
         private_files.directory((root / file).parent)
         with private_files.opened(bundle.root / file) as data, (root / file).open("wb") as out:
-            if file == client_events.HISTORY:
-                out.writelines(client_history.without_foreign_payloads(data.read()))
-            else:
-                shutil.copyfileobj(data, out)
+            shutil.copyfileobj(data, out)
     return files
 
 

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.case import gotest
-from wktriage.case.document import Answer, Growth, Run
+from wktriage.case.document import Answer, Growth, Run, comparison_series
 from wktriage.case.eligibility import ALWAYS, BASE_TEST, no_failure, semantics_problem
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.registration import Side, parse
@@ -26,6 +26,7 @@ from wktriage.report import written_here
 from wktriage.request import code as codes
 from wktriage.request.options import RECORDED, described
 from wktriage.run.bench import window_of
+from wktriage.trials.decisions import costs
 from wktriage.trials.designs import commits, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.search import Search
@@ -71,7 +72,7 @@ class VerifyFix(Search[Options]):
     regression test must pass and the case's scenario must improve by more than the noise. That
     scenario, smoke-default and sampled-correctness must also be healthy. For a finding of scale,
     the growth exponent must fall instead. After an interruption, run the same command to continue.
-    Exit codes: 0 verified, 2 refused, 3 not verified.
+    Exit codes: 0 verified, 2 refused, 3 not verified, 4 the p99 or delivery time was not measured.
     """
 
     OPTIONS = Options
@@ -138,6 +139,8 @@ class VerifyFix(Search[Options]):
                 return Plan.single(_series(fix, scenario), title, values)
             if runs[0].category != categories.HEALTHY or runs[0].flaw:
                 return _unhealthy(runs[0])
+        if self.options.expect is None and (unmeasured := _unmeasured(case, base, fix)):
+            return unmeasured
         checkout = self.bench.code(fix).repository
         record = commands.play(
             "record.yml",
@@ -258,6 +261,20 @@ class VerifyFix(Search[Options]):
         if bad := [run for run in fixed if run.category not in (categories.HEALTHY, *UNUSABLE)]:
             return _unhealthy(bad[0])
         return Answer(VERIFIED, compared.result.why, details=compared.findings)
+
+
+def _unmeasured(case: Case, base: str, fix: str) -> Answer | None:
+    """Return the answer if a comparison of costs lacks a latency although the load allows one."""
+    if (compared := case.compared(comparison_series(base, fix, None))) is None:
+        return None
+    pairs = case.document.series(compared.series).pairs
+    rate = pairs[-1][0].values.get("offered_rate")
+    if rate and rate / compared.share < costs.MIN_LATENCY_RATE:
+        return None
+    answer = costs.require_latencies(compared.result, pairs)
+    if answer.outcome != "not_measured":
+        return None
+    return replace(answer, next=(*answer.next, "Then investigate a new run in a new case."))
 
 
 def _series(fix: str, scenario: str) -> str:

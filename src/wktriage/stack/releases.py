@@ -8,14 +8,13 @@ from __future__ import annotations
 
 import contextlib
 import shutil
-import tarfile
 import tempfile
-import zlib
 from collections.abc import Mapping, Sequence
 from http import HTTPStatus
 from pathlib import Path, PurePosixPath
 from typing import Any
 
+from wkreplay.archive import BUNDLE_LIMITS, DAMAGE, members
 from wktriage.core import private_files, versions
 from wktriage.core.commands import option
 from wktriage.core.errors import InfraError, UsageError
@@ -66,7 +65,8 @@ def check_download(release: Code, result: Mapping[str, Any]) -> None:
 def unpacked(release: Code, system: Sequence[str]) -> Path:
     """Return the directory with a release's programs for a host; unpack them if necessary.
 
-    Raises UsageError if the archive is damaged, has no server, or is for another platform.
+    Raises UsageError if the archive is damaged, too large, has no server, or is for another
+    platform.
     """
     archive, platform = _archive(release, system), versions.release_platform(*system)
     directory = Path(release.directory) / platform
@@ -79,7 +79,7 @@ def unpacked(release: Code, system: Sequence[str]) -> Path:
         fresh.mkdir()
         try:
             _extract_programs(archive, fresh, platform)
-        except (OSError, EOFError, tarfile.TarError, zlib.error) as exc:
+        except DAMAGE as exc:
             raise UsageError(
                 f"{archive} cannot be unpacked ({exc}). Delete it and download it again."
             ) from exc
@@ -106,17 +106,25 @@ def _extract_programs(archive: Path, directory: Path, platform: str) -> None:
 
     Ansible's ``unarchive`` is not used because it needs GNU tar, which macOS lacks.
     """
-    with tarfile.open(archive, "r:gz") as members:
-        for member in members:
-            path = PurePosixPath(member.name)
-            content = members.extractfile(member) if member.isfile() else None
-            if content is None or path.name not in versions.PROGRAMS:
-                continue
-            if path.parent.name.endswith(tuple(versions.RELEASE_PLATFORMS - {platform})):
-                raise UsageError(
-                    f"{archive} is for another platform. Use the archive for {platform}, or name "
-                    "the version, so that each host gets its own archive."
-                )
-            with (directory / path.name).open("wb") as program:
-                shutil.copyfileobj(content, program)
-            (directory / path.name).chmod(0o755)
+    total_bytes = 0
+    for count, (tar, member) in enumerate(members(archive, BUNDLE_LIMITS), 1):
+        # Skipped files count, too, because they must be decompressed to reach the next one.
+        total_bytes += max(0, member.size)
+        if total_bytes > BUNDLE_LIMITS.total_bytes or count > BUNDLE_LIMITS.members:
+            raise UsageError(
+                f"{archive} has more than {BUNDLE_LIMITS.total_bytes >> 30} GiB or "
+                f"{BUNDLE_LIMITS.members} files, which is too large for a WuKongIM release. "
+                "Delete it, and check where it came from."
+            )
+        path = PurePosixPath(member.name)
+        content = tar.extractfile(member) if member.isfile() else None
+        if content is None or path.name not in versions.PROGRAMS:
+            continue
+        if path.parent.name.endswith(tuple(versions.RELEASE_PLATFORMS - {platform})):
+            raise UsageError(
+                f"{archive} is for another platform. Use the archive for {platform}, or name "
+                "the version, so that each host gets its own archive."
+            )
+        with (directory / path.name).open("wb") as program:
+            shutil.copyfileobj(content, program)
+        (directory / path.name).chmod(0o755)

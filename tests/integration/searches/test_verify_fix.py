@@ -20,6 +20,7 @@ from tests.support.searchfakes import proposals as proposals
 from tests.support.searchfakes import repository as repository
 
 from wktriage.case import eligibility, gotest
+from wktriage.case.document import DELIVERY, TAIL
 from wktriage.case.gotest import Result, TestRun
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
@@ -276,3 +277,26 @@ def test_a_target_with_a_fault_is_verified_in_turn_and_also_without_the_fault(
     *compared, plain, target = (run.get("fault") for run in lab.ran[1:])
     assert (set(compared), plain, target) == ({"crash"}, None, "crash")
     assert not any("port_offset" in run for run in lab.ran)
+
+
+@pytest.mark.parametrize(
+    ("missing", "rate", "code"), [(TAIL, 50, 4), (DELIVERY, 50, 4), (TAIL, 1, 0)]
+)
+def test_a_fix_needs_the_latencies_that_its_load_allows(
+    lab: Lab,
+    repository: Repository,
+    eligible: Callable[..., bool],
+    missing: str,
+    rate: int,
+    code: int,
+) -> None:
+    assert eligible(control={"achieved_rate_ratio": 1.0}, function="send")
+    (repository.directory / "code.go").write_text("package x // fixed\n")
+    lab.shows = lambda run: {
+        **dict.fromkeys((*COSTS, "achieved_rate_ratio"), 1.0),
+        "cost_allocated": 1.0 if run["code"] in repository.commits else 0.8,
+        "offered_rate": rate,
+        missing: None,
+    }
+    ended = lab.play("verify-fix", **repository.asked(case=lab.case().id))
+    assert ended["ending"]["exit_code"] == code

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from msgspec.structs import replace
-from tests.support.histories import Cluster, write
+from tests.support.histories import Cluster, finished, write
 from tests.support.recorded import NODES
 from tests.support.signalfakes import run
 
@@ -32,9 +32,9 @@ def root(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def gaps(root: Path, **signals: Any) -> dict[str, bool]:
+def gaps(root: Path, *criteria: dict[str, Any], **signals: Any) -> dict[str, bool]:
     """Return whether each gap forbids a healthy verdict. The run's own record is left out here."""
-    found = checks.gaps(Bundle.open(root), run(**signals))
+    found = checks.gaps(Bundle.open(root), run(**signals), {"all": criteria})
     return {g.why.code: g.due for g in found if (g.check, g.why.code) != ("run", "damaged")}
 
 
@@ -95,3 +95,35 @@ def test_a_crash_of_the_log_collector_is_missing_evidence(root: Path) -> None:
     crashed = {"name": "logs", "status": "failed", "files": 0}
     (root / "manifest.json").write_text(json.dumps({"schema_version": 1, "collectors": [crashed]}))
     assert gaps(root) == {"damaged": True}
+
+
+@pytest.mark.parametrize("signal", ["send_server_latency_mean", "send_server_latency_p99"])
+def test_latency_limits_apply_only_before_the_fault(root: Path, signal: str) -> None:
+    assert gaps(root, {"signal": signal, "op": "<=", "value": 0.1}) == {}
+    assert gaps(root, {"signal": signal, "op": "<=", "value": 0.01}) == {"unsteady": True}
+
+
+@pytest.mark.parametrize(("second", "expected"), [(10, {"unsteady": True}), (21, {})])
+def test_only_the_fault_may_close_connections(
+    root: Path, second: int, expected: dict[str, bool]
+) -> None:
+    events = finished([*CLUSTER.events(), ev.Disconnect(CLUSTER.start + second, 0)])
+    write(root, events, ev.ClientPlan("pause"), CLUSTER.steps())
+    assert gaps(root) == expected
+
+
+@pytest.mark.parametrize(
+    ("rate", "errors", "steady"), [(200, 0, True), (99, 0, False), (200, 1, False)]
+)
+def test_the_simulator_must_meet_its_limits_before_the_fault(
+    root: Path, rate: int, errors: int, steady: bool
+) -> None:
+    with (root / "status.jsonl").open("w") as file:
+        for second in (0, 1, 5, 15):
+            status = {"state": "running", "messages_sent": rate * second, "recv_errors": 0}
+            status["send_errors"] = errors if second >= 5 else 0
+            row = {"sample_time": iso(CLUSTER.start + second), "status": status}
+            file.write(json.dumps(row) + "\n")
+    keeps_up = {"signal": "worst_achieved_rate_ratio", "op": ">=", "value": 0.8}
+    no_errors = {"signal": "send_errors", "op": "==", "value": 0}
+    assert gaps(root, keeps_up, no_errors) == ({} if steady else {"unsteady": True})

@@ -22,7 +22,7 @@ from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.clients.recovery import STABLE_SECONDS
 from wktriage.diagnosis.clients.verification import Verification, verify
-from wktriage.diagnosis.decision import consistency, requirements
+from wktriage.diagnosis.decision import before_fault, consistency, requirements
 from wktriage.diagnosis.detectors import leaks
 from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import families, metrics
@@ -81,9 +81,12 @@ class Gap:
     may_hide: bool = False
 
 
-def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
-    """Return the checks that did not pass, starting with those required for a healthy run."""
-    results = _run_checks(_Evidence(bundle, Metrics.from_bundle(bundle), signal_set))
+def gaps(bundle: Bundle, signal_set: SignalSet, success: Mapping[str, Any]) -> list[Gap]:
+    """Return the checks that did not pass, starting with those required for a healthy run.
+
+    ``success`` has the success criteria of the scenario.
+    """
+    results = _run_checks(_Evidence(bundle, Metrics.from_bundle(bundle), signal_set), success)
     found = [
         replace(gap, due=requirements.forbids_healthy(bundle, gap.check, gap.why.code))
         for result in results.values()
@@ -96,7 +99,7 @@ def gaps(bundle: Bundle, signal_set: SignalSet) -> list[Gap]:
     return sorted(found, key=lambda gap: not gap.due)
 
 
-def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
+def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, list[Gap]]:
     """Return the gaps of each check that ran. A check has passed if its list is empty."""
     bundle, results = evidence.bundle, dict[Check, list[Gap]]()
 
@@ -118,6 +121,7 @@ def _run_checks(evidence: _Evidence) -> dict[Check, list[Gap]]:
     if requirements.kind_of(bundle) == "fault":
         of_run("run", evidence.record(), may_hide=True)
         of_run("run", evidence.incomplete_run())
+        of_run("steady_state", _unsteady(bundle, evidence.signal_set, success))
         of_run("load_recovery", _failing_load(bundle))
         of_run("logs", evidence.logs())
         of_nodes("logs", evidence.node_log, may_hide=False)
@@ -189,6 +193,14 @@ def _unserved(result: Verification, nodes: Sequence[str], signal_set: SignalSet)
     if not any(map(signal_set.value, ANOMALIES)) and (overdue := result.overdue):
         return Lack("messages_overdue", have=len(overdue), want=STABLE_SECONDS)
     return None
+
+
+def _unsteady(bundle: Bundle, signal_set: SignalSet, success: Mapping[str, Any]) -> Lack | None:
+    """Return a lack if the cluster was already slow or failing before the fault."""
+    if isinstance(result := verify(bundle), str):
+        return None
+    found = before_fault.problems(bundle, result, success, signal_set.number("offered_rate"))
+    return Lack("unsteady", found) if found else None
 
 
 def _failing_load(bundle: Bundle) -> Lack | None:

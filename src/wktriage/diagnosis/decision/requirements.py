@@ -37,7 +37,7 @@ REQUIRED: Mapping[InputKind, Set[Check]] = {
     "gate": {*_ALWAYS, *_LOGS, "gate_files"},
     "prometheus": _ALWAYS,
     # A requested fault resets counters and interrupts scrapes. The logs show any other crash.
-    "fault": {"run", "client", "load_recovery", *_LOGS},
+    "fault": {"run", "client", "steady_state", "load_recovery", *_LOGS},
 }
 """The checks that must pass. Any other check is optional: the verdict only lists it as unknown."""
 

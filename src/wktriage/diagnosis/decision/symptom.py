@@ -180,7 +180,7 @@ def find_symptom(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
         kind: _missed(kind, success, signal_set)
         for kind in (FAILED_SENDS, FAILED_RECEIVES, NOT_SENT, SLOW)
     }
-    at_gateways = any(leaf["signal"] == "sendack_errors" for leaf in _leaves(success))
+    at_gateways = any(leaf["signal"] == "sendack_errors" for leaf in leaves(success))
     shares = (_shares_at_gateways if at_gateways else _shares)(missed, signal_set)
     failures, capacity = _dominant_group(missed, shares)
     receives = _receives_dominate(missed, signal_set)
@@ -224,7 +224,7 @@ def client_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[s
     ]
     if signal_set.value("fault_took_effect"):
         criteria.append({"signal": OVER_LIMIT, "op": "==", "value": 0})
-        criteria += (leaf for leaf in _leaves(success) if _is_of_client(leaf["signal"]))
+        criteria += (leaf for leaf in leaves(success) if _is_of_client(leaf["signal"]))
     return {"all": criteria}
 
 
@@ -243,22 +243,23 @@ def _is_of_client(signal: str) -> bool:
     return bool(signals.catalogue()[signal]["source"] == HISTORY)
 
 
-def _leaves(tree: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
+def leaves(tree: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
+    """Yield the comparisons in a tree of criteria."""
     if "signal" in tree:
         yield tree
     for form in ("all", "any"):
         for child in tree.get(form, ()):
-            yield from _leaves(child)
+            yield from leaves(child)
 
 
 def _signs(success: Mapping[str, Any], signal_set: SignalSet) -> tuple[str, ...]:
     """Return the signals with a missed criterion."""
-    return tuple(leaf["signal"] for leaf in _leaves(success) if _met(leaf, signal_set) is Tri.NO)
+    return tuple(leaf["signal"] for leaf in leaves(success) if _met(leaf, signal_set) is Tri.NO)
 
 
 def _missed(kind: str, success: Mapping[str, Any], signal_set: SignalSet) -> Tri:
     """Return whether a criterion of that kind is missed; NO if the scenario has none."""
-    of_kind = (leaf for leaf in _leaves(success) if _KINDS.get(leaf["signal"]) == kind)
+    of_kind = (leaf for leaf in leaves(success) if _KINDS.get(leaf["signal"]) == kind)
     return ~kleene_and([_met(leaf, signal_set) for leaf in of_kind])
 
 

@@ -59,11 +59,14 @@ comparisons.
 """
 FISHER_ALPHA = 0.002
 """The significance level of each later test of failure rates. Ten tests add up to 2 %."""
+MIN_LATENCY_RATE = 20
+"""The load, in messages/s, below which too few messages remain for a p99 or a delivery time."""
 _HOW_TO_MEASURE = {
     TAIL: "The p99 is not used if over 1 % of the sends create a channel. Use a longer --warmup.",
     DELIVERY: (
         "The delivery time comes from execution traces. Check that the nodes serve "
-        "/debug/pprof/trace, that profiling is on, and that the load is at least 20 messages/s."
+        "/debug/pprof/trace, that profiling is on, and that the load is at least "
+        f"{MIN_LATENCY_RATE} messages/s."
     ),
 }
 _TRIAGE = ("Triage a failed run, and start again with a new --case <id>.",)

@@ -47,6 +47,7 @@ recovery_unfinished: the run ended before the recovery was stable or had missed 
 login_failed: "a new user could not log in on {{ names | some }} at the end of the run ({{ detail | clean(100) }})"
 down_at_end: "{{ names | some }} did not respond at the end of the window"
 messages_overdue: "{{ have | counted('message') }} took over {{ want | show('s') }} or had not arrived when the run ended"
+unsteady: "the cluster already had {{ names | some }} before the fault"
 load_failing: it still had errors at the end
 load_stuck: its messages kept failing after the verifying client had recovered
 run_incomplete: the run was interrupted, or samples or a host were lost
@@ -81,6 +82,7 @@ words:
     run: how the run was set up and how it ended
     gate_files: the gate's result files
     client: what the clients received
+    steady_state: the effect of the fault
     load_recovery: whether the simulator recovered
     sends: errors and latency of sends
     deliveries: deliveries

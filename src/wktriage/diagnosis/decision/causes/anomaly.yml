@@ -114,6 +114,11 @@ causes:
     when: unacknowledged_sends > 0
     category: {any: send_path}
     message:
-      - "{{ unacknowledged_sends | counted('send') }} of the verifying client failed despite retries."
+      - if: not seen(late_before_fault_ratio >= 0.05 and host_cpu_busy >= 0.9)
+        say: "{{ unacknowledged_sends | counted('send') }} of the verifying client failed despite retries."
+      - if: late_before_fault_ratio >= 0.05 and host_cpu_busy >= 0.9
+        say: >-
+          {{ unacknowledged_sends | counted('send') }} of the verifying client failed on a host with no CPU left, where
+          {{ late_before_fault_ratio }} of the messages were late before the fault.
     incidents: []
     hypothesis: unexplained

@@ -57,7 +57,10 @@ causes:
     when: channels_over_recovery_limit > 0 and late_before_fault_ratio >= 0.05
     category: {any: insufficient_evidence}
     message:
-      - "{{ late_before_fault_ratio }} of the messages were already late before the fault. Check the host's load."
+      - if: not seen(host_cpu_busy >= 0.9)
+        say: "{{ late_before_fault_ratio }} of the messages were already late before the fault."
+      - if: host_cpu_busy >= 0.9
+        say: "The host has no CPU left, and {{ late_before_fault_ratio }} of the messages were late before the fault."
     incidents: []
     hypothesis: repeat_run
 
