@@ -17,7 +17,7 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 SCENARIOS = sorted(p.parent.name for p in ROOT.glob("molecule/*/molecule.yml"))
-REPETITIONS = ("compose_pair", "faults", "processes", "remote", "workers_interrupted")
+REPETITIONS = ("compose_pair", "processes", "remote", "workers_interrupted")
 """What other scenarios or tests do with another driver, or with the other load generator."""
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 

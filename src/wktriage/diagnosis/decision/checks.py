@@ -435,7 +435,8 @@ class _Evidence:
             return Lack("damaged", ["logs/"])
         if len(files) < collected:
             return Lack("few_logs", have=len(files), want=collected)
-        if "logs" in bundle.collected:  # The collector has this row only if a log thread crashed.
+        # A log thread that crashed leaves this row without files. Importers count their logs in it.
+        if bundle.collected.get("logs") == 0:
             return Lack("damaged", ["logs/"])
         cut = [file for file in files if file.endswith(".log") and self._is_truncated(file)]
         return Lack("log_cut", cut) if cut else None

@@ -46,7 +46,8 @@ no_membership_change: no message was acknowledged after a successful change of a
 recovery_unfinished: the run ended before the recovery was stable or had missed its limit
 login_failed: "a new user could not log in on {{ names | some }} at the end of the run ({{ detail | clean(100) }})"
 down_at_end: "{{ names | some }} did not respond at the end of the window"
-messages_overdue: "{{ have | counted('message') }} took over {{ want | show('s') }} or had not arrived when the run ended"
+messages_overdue: >-
+  {{ have | counted('message') }} took over {{ want | show('s') }} or had not arrived when the run ended
 unsteady: "the cluster already had {{ names | some }} before the fault"
 load_failing: it still had errors at the end
 load_stuck: its messages kept failing after the verifying client had recovered
