@@ -114,7 +114,7 @@
     - name: Ask for a run on it
       ansible.builtin.include_tasks: tasks/asked.yml
       vars:
-        ask: {says: only what wktriage made is removed}
+        ask: {says: wktriage only removes directories that it created}
 
     - name: The others are left as they were
       ansible.builtin.assert:
