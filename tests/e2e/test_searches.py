@@ -50,7 +50,7 @@ def machine(tmp_path: Path) -> Iterator[Machine]:
 
 
 def only_allocations(change: str) -> dict[str, str]:
-    # The stand-in has no execution trace, which the time of a delivery comes from.
+    # Only the complete stand-in has an execution trace, which the time of a delivery comes from.
     return {**dict.fromkeys(LIMITS.keys() - {DELIVERY}, "same"), "cost_allocations": change}
 
 
@@ -137,17 +137,16 @@ def test_verify_fix_runs_the_test_the_comparison_and_the_scenarios(machine: Mach
     where = ("--cases-dir", machine.folder / "cases", "--wukongim-checkout", machine.checkout)
     incidents.wktriage("case", "eligible", case.id, *where, *test)
     assert {each.id: each.met for each in machine.case.document.eligibility}["regression_test"]
-    words = machine.words("verify-fix", "--case", case.id, "--fix-ref", "fix")
+    words = machine.words("verify-fix", "--case", case.id, "--fix-ref", "fix", complete=True)
 
     finished = machine.interrupt(words)
     assert machine.case.document.verification is None
     machine.learn_noise()
 
-    # Every step passes, but the stand-in has no execution trace for the delivery time.
-    assert machine.run(words).returncode == 4
+    assert machine.run(words).returncode == 0
     document = machine.case.document
     assert document.verification is not None
-    assert document.verification.outcome == "not_measured"
+    assert document.verification.outcome == "verified"
     assert document.trials[: len(finished)] == finished
     assert [trial.series for trial in document.trials if trial.excluded is None] == [
         f"commits/{base}/{fix}",
@@ -156,4 +155,4 @@ def test_verify_fix_runs_the_test_the_comparison_and_the_scenarios(machine: Mach
         f"scenario/{fix}/sampled-correctness",
     ]
     assert [trial.runs[0].category for trial in document.steps] == ["healthy", "healthy"]
-    assert machine.comparison() == ("better", only_allocations("better"))
+    assert machine.comparison() == ("better", {**only_allocations("better"), DELIVERY: "same"})

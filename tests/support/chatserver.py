@@ -20,7 +20,11 @@ SALT = "0123456789abcdef"
 
 
 class ChatServer:
-    """The first attempt of a message in ``drop`` is stored, and then its connection is closed."""
+    """The first attempt of a message in ``drop`` is stored, and then its connection is closed.
+
+    ``channel_sizes`` has the number of members for each stored message. ``repeats`` counts the
+    attempts to send a message that was already stored.
+    """
 
     def __init__(self) -> None:
         self.gateway_address = ""
@@ -30,6 +34,8 @@ class ChatServer:
         self.groups: dict[str, set[str]] = defaultdict(set)
         self.stored: dict[object, dict[str, bytes]] = defaultdict(dict)
         self.sessions: list[Any] = []
+        self.channel_sizes: list[int] = []
+        self.repeats = 0
         self._online: dict[str, tuple[asyncio.StreamWriter, wkproto.Encryption]] = {}
 
     async def api(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -85,11 +91,15 @@ class ChatServer:
         _expiry, _signature = body.integer(4), body.string()
         if name in self.reject:
             return frame(Type.SENDACK, struct.pack(">QIQB", 0, client_seq, 0, 15))
-        if name not in (log := self._log(uid, channel)):
+        if name in (log := self._log(uid, channel)):
+            self.repeats += 1
+        else:
+            receivers = self.groups.get(channel, {channel}) - {uid}
+            self.channel_sizes.append(len(receivers) + 1)
             log[name] = self._online[uid][1].decrypt(body.read())
             origin = strings("", uid, channel if kind == wkproto.GROUP else uid)
             fields = struct.pack(">BI", kind, 0), strings(name), struct.pack(">8xQ4x", len(log))
-            for receiver in self.groups.get(channel, {channel}) - {uid}:
+            for receiver in receivers:
                 writer, encryption = self._online[receiver]
                 writer.write(
                     frame(Type.RECV, b"\0", origin, *fields, encryption.encrypt(log[name]))

@@ -6,6 +6,8 @@ serves the metrics of a healthy recording, whose counters grow with each message
 are N times the recorded ones. So what a message costs doesn't depend on how busy the machine is.
 
 Unless N is 1, the build has ``wkcli bench`` and no wkbench, so every search crosses that change.
+
+With ``--complete``, the node is that of completenode.py, which takes longer to start.
 """
 
 from __future__ import annotations
@@ -36,13 +38,17 @@ STARTED = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
 Page = str | bytes | dict[str, Any] | None
 
 
-def build(recording: str) -> None:
+def build(recording: str, *, complete: bool = False) -> None:
     """Write both programs, or exit like a compiler."""
     factor = re.search(r"const Allocations = (\d+)", Path("cost.go").read_text())
     if factor is None:
         sys.exit("cost.go: syntax error")
     for name in ("wukongim", "wkbench" if factor[1] == "1" else "wkcli"):
-        words = shlex.join([sys.executable, "-I", "-S", __file__, name, recording, factor[1]])
+        command = [sys.executable, "-I", "-S", __file__, name]
+        if complete and name == "wukongim":
+            path = f"PYTHONPATH={Path(__file__).parents[2]}"
+            command = ["env", path, sys.executable, "-m", "tests.support.completenode"]
+        words = shlex.join([*command, recording, factor[1]])
         program = Path(os.environ["WK_BUILD_DIRECTORY"], name)
         program.write_text(f'#!/bin/sh\nexec {words} "$@"\n')
         program.chmod(0o755)
@@ -116,7 +122,7 @@ class Node:
             case "/load":
                 self._rate, self._since = float(query["rate"]), time.monotonic()
                 self._series = [
-                    (name, first, each and each * _fanout(name, float(query["members"])))
+                    (name, first, each and each * fanout(name, float(query["members"])))
                     for name, first, each in self._recorded
                 ]
                 return {}
@@ -125,7 +131,7 @@ class Node:
             case "/metrics":
                 return "".join(
                     f"{name} {first + each * sent}\n" if each else name
-                    for name, first, each in self._series
+                    for name, first, each in self._current_series()
                 )
             case "/cluster":
                 slot = {"slot_id": 1, "leader_id": 1, "replicas": [1], "voters": [1], "term": 1}
@@ -146,8 +152,14 @@ class Node:
                 return profile({"samples/count": 100, "cpu/nanoseconds": 10**9}, ALLOCATING)
         return None
 
+    def post(self, path: str, request: dict[str, Any]) -> Page:
+        return None
 
-def _fanout(series: str, members: float) -> float:
+    def _current_series(self) -> Iterator[tuple[str, float, float]]:
+        return iter(self._series)
+
+
+def fanout(series: str, members: float) -> float:
     """Return by what a series grows faster than recorded, if channels have so many members."""
     if re.search("resolve_items_total|process_recipients_sum", series):
         return members / RECORDED_MEMBERS
@@ -220,7 +232,13 @@ def serve(program: Node | Simulator) -> None:
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             url = urlsplit(self.path)
-            page = program.page(url.path, dict(parse_qsl(url.query)))
+            self._answer(program.page(url.path, dict(parse_qsl(url.query))))
+
+        def do_POST(self) -> None:
+            request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+            self._answer(program.post(self.path, request) if isinstance(program, Node) else None)
+
+        def _answer(self, page: Page) -> None:
             text = json.dumps(page) if isinstance(page, dict) else page or ""
             body = text.encode() if isinstance(text, str) else text
             self.send_response_only(404 if page is None else 200)
@@ -228,14 +246,19 @@ def serve(program: Node | Simulator) -> None:
             self.end_headers()
             self.wfile.write(body)
 
+    class Server(ThreadingHTTPServer):
+        request_queue_size = 128  # The verifying client registers all its users at once.
+
     host, _, port = program.address.rpartition(":")
-    ThreadingHTTPServer((host, int(port)), Handler).serve_forever()
+    Server((host, int(port)), Handler).serve_forever()
 
 
 if __name__ == "__main__":
     match sys.argv[1:]:
         case ["build", recording]:
             build(recording)
+        case ["build", recording, "--complete"]:
+            build(recording, complete=True)
         case ["wukongim", recording, factor, "-config", file]:
             serve(Node(Path(file).read_text(), Path(recording), int(factor)))
         case ["wkbench", _, _, "dev-sim", "--config", file] | [

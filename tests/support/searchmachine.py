@@ -59,8 +59,10 @@ class Machine:
         """The processes that its commands have started."""
         return processes(f"WKTRIAGE_TEST={self.project}")
 
-    def words(self, search: str, *options: str) -> list[str]:
+    def words(self, search: str, *options: str, complete: bool = False) -> list[str]:
+        """Return a search's arguments. A ``complete`` node has a gateway and a trace."""
         build = [sys.executable, fakebuild.__file__, "build", str(incidents.recorded("healthy"))]
+        build += ["--complete"] if complete else []
         stack = extra(
             wukongim_checkout=self.checkout,
             stack_project=self.project,
