@@ -17,9 +17,10 @@ import sys
 import tarfile
 import tempfile
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
+from itertools import product
 from pathlib import Path
 
 from tests.support import histories
@@ -59,6 +60,8 @@ EVIDENCE: Sequence[tuple[Check, Sequence[str], Sequence[str]]] = (
     ("samples", GONE, ("host.jsonl", "resources.jsonl", "docker-stats.jsonl")),
     ("client", (*STALE, "drop"), [client_events.HISTORY]),
     ("client", GONE, (client_events.PLAN, client_events.FAULTS, "client/*")),
+    ("steady_state", GONE, [client_events.HISTORY]),
+    ("load_recovery", GONE, ["status.jsonl"]),
     ("gate_files", GONE, [gate.in_bundle(gate.CONTINUITY), gate.in_bundle(gate.FLAWS)]),
     (
         "gate_files",
@@ -137,23 +140,21 @@ def run(name: str, choose: Callable[[list[Trial]], list[Trial]]) -> Iterator[tup
             score.Case(name, root, HEALTHY, (), ()),
             requirements.required(Bundle.open(root)),
         )
-        check_of = {
-            trial: check
-            for check, damages, targets in EVIDENCE
-            for target in targets
-            for damage in damages
-            for trial in (Trial(case, target, damage), Trial(case, target, damage, one_node=True))
-            if not trial.one_node or trial.families or "{" in target
-        }
-        for finding in robustness.run(choose(list(check_of))):
+        checks_of: dict[Trial, set[Check]] = defaultdict(set)
+        for check, damages, targets in EVIDENCE:
+            for target, damage, one_node in product(targets, damages, (False, True)):
+                trial = Trial(case, target, damage, one_node=one_node)
+                if not one_node or trial.families or "{" in target:
+                    checks_of[trial].add(check)
+        for finding in robustness.run(choose(list(checks_of))):
             if finding.whole.category != HEALTHY:
                 raise ValueError(f"the input {name} is not healthy: {finding.whole}")
-            check, answer = check_of[finding.trial], finding.answer
+            answer = finding.answer
             if answer.category != HEALTHY:
                 yield REFUSED if answer.category else "CRASH", finding
             else:
                 # A healthy verdict can only list a required check as unknown if it is waived.
-                optional = check not in required or check in answer.unchecked
+                optional = answer.unchecked.issuperset(checks_of[finding.trial] & required)
                 yield OPTIONAL if optional else FALSE_ALL_CLEAR, finding
 
 

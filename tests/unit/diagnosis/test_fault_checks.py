@@ -27,6 +27,9 @@ def root(tmp_path: Path) -> Path:
     (tmp_path / "logs/compose").mkdir(parents=True)
     for node in NODES:
         (tmp_path / f"logs/compose/{node}.log").write_text("started\n")
+    status = {"state": "running", "messages_sent": 0, "send_errors": 0, "recv_errors": 0}
+    row = {"sample_time": iso(CLUSTER.start), "status": status}
+    (tmp_path / "status.jsonl").write_text(json.dumps(row) + "\n")
     write(tmp_path, CLUSTER.events(), ev.ClientPlan("pause"), CLUSTER.steps())
     assert gaps(tmp_path) == {}
     return tmp_path
@@ -84,6 +87,11 @@ def test_a_simulator_that_keeps_failing_is_reported(
             file.write(json.dumps(row) + "\n")
     write(root, CLUSTER.events(), ev.ClientPlan(fault), CLUSTER.steps())
     assert gaps(root) == expected
+
+
+def test_the_status_of_the_simulator_is_required(root: Path) -> None:
+    (root / "status.jsonl").unlink()
+    assert gaps(root) == {"damaged": True}
 
 
 def test_a_log_whose_copy_failed_halfway_is_missing_evidence(root: Path) -> None:

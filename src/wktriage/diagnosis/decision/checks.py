@@ -211,7 +211,9 @@ def _failing_load(bundle: Bundle) -> Lack | None:
     """
     if isinstance(result := verify(bundle), str):
         return None
-    samples = (s for s in status.samples(bundle) if s.state and s.time <= result.history.end)
+    samples = [s for s in status.samples(bundle) if s.state and s.time <= result.history.end]
+    if not samples:
+        return Lack("damaged", ["status.jsonl"])
     updates = [(old, new) for old, new in pairwise(samples) if old.total != new.total]
     if not updates:
         return None

@@ -258,7 +258,7 @@ def _by_failures(pairs: Pairs) -> Answer | None:
             return Answer("worse", f"Head fails where base does not: {head[-1].rstrip('.')}.")
         return Answer("better", f"Head passes where base fails: {base[-1].rstrip('.')}.")
     counts = f"{len(base)} of base and {len(head)} of head"
-    why = f"Some runs failed, {counts}: {(head or base)[-1]}"
+    why = f"Some runs failed, {counts}: {(head or base)[-1].rstrip('.')}."
     if len(pairs) < MIN_FAILED_PAIRS or lead > len(pairs) / 2:
         return Answer(UNCLEAR, why)
     return Answer("flaky", why, _TRIAGE)
