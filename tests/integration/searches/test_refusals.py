@@ -148,7 +148,7 @@ def test_one_bundle_never_allows_a_code_change(
     verdict = {**VERDICT, "category": category, "component": component, "confidence": confidence}
     case.keep("verdict.json", json.dumps(verdict_with(**verdict)).encode())
     condition = eligible(case, {})[0]
-    assert (condition.met, component in condition.text) == (named, True)
+    assert (condition.met, component in condition.text) == (named, named)
 
 
 def test_the_regression_test_is_one_of_the_code_that_the_verdict_names() -> None:

@@ -211,9 +211,10 @@ def _failing_load(bundle: Bundle) -> Lack | None:
     """
     if isinstance(result := verify(bundle), str):
         return None
-    samples = [s for s in status.samples(bundle) if s.state and s.time <= result.history.end]
-    if not samples:
+    answered = [sample for sample in status.samples(bundle) if sample.state]
+    if not answered:
         return Lack("damaged", ["status.jsonl"])
+    samples = (sample for sample in answered if sample.time <= result.history.end)
     updates = [(old, new) for old, new in pairwise(samples) if old.total != new.total]
     if not updates:
         return None
@@ -222,7 +223,7 @@ def _failing_load(bundle: Bundle) -> Lack | None:
         return None
     after_recovery = new.time > result.recovery.disrupted_until + ERROR_LAG_SECONDS
     is_stuck = after_recovery and result.plan.fault == "pause"
-    return Lack("load_stuck" if is_stuck else "load_failing")
+    return Lack("load_stuck") if is_stuck else Lack("load_failing")
 
 
 def _unusable(run: gate.GateRun) -> list[Lack]:

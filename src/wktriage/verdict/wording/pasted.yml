@@ -156,8 +156,8 @@ unknown_error: >-
 delay: If the delay involves another service, check that first.
 profiles_v2: >-
   If WuKongIM v2 is slow or hangs, set "pprofOn: true" in wk.yaml and restart it. Save
-  http://NODE:5001/debug/pprof/profile, heap and goroutine?debug=2 (twice, a minute apart), and classify them together.
-  Keep the port private, because it has no authentication.
+  http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and the CPU and heap profiles once. Classify
+  them together. Keep the port private, because it has no authentication.
 profiles_other: >-
   While the program is slow or hangs, save /debug/pprof/goroutine?debug=2 twice, a minute apart, and
   /debug/pprof/profile and /debug/pprof/heap once. Classify these files together. Without pprof, "kill -QUIT PID" prints
