@@ -71,6 +71,11 @@ STALL_FACTOR, LEAST_STALLS = 3.0, 5
 median latency. ``LEAST_STALLS`` stalls at one place are significant: at equal rates, the chance
 that all five occur in the later run is 1 in 32."""
 
+LEAST_LONG_STALLS = 2
+"""The number of stalls that is significant if they outlast even the slowest messages of the
+reference run. A periodic job runs only a few times during a trace, so it cannot reach
+``LEAST_STALLS``. A single stall is never reported, because a pause of the host looks the same."""
+
 RELEASE_NS = 50_000_000
 """The messages that one stall held up finish at most this long after one another: five of the
 10 ms time slices of Go's scheduler."""
@@ -155,7 +160,7 @@ class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
 
     ``passes`` is the number of waits per message. ``spanned`` is the full duration of these waits,
     including the work that they waited for. ``occasions`` is the number of separate incidents with
-    long waits.
+    long waits. For a stall, ``disjoint`` is the number of incidents that do not overlap in time.
     """
 
     place: PathPlace
@@ -163,6 +168,7 @@ class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
     passes: PerMessage = PerMessage()
     spanned: _Amount = 0.0
     occasions: int = 0
+    disjoint: int = 0
 
 
 class PathStretch(NamedTuple):
@@ -325,7 +331,9 @@ def _stalls(paths: Sequence[MessagePath]) -> list[PlaceCost]:
     for place, hits in stalled.items():
         messages, seconds = zip(*hits, strict=True)
         occasions = _occasions(messages, seconds)
-        found.append(PlaceCost(place, PerMessage.from_values(seconds), occasions=occasions))
+        disjoint = _occasions(messages, seconds, release_ns=math.inf)
+        waited = PerMessage.from_values(seconds)
+        found.append(PlaceCost(place, waited, occasions=occasions, disjoint=disjoint))
     return found
 
 
@@ -342,20 +350,22 @@ def _in_a_row(paths: Sequence[MessagePath]) -> list[PlaceCost]:
     ]
 
 
-def _occasions(paths: Sequence[MessagePath], times: Sequence[float]) -> int:
+def _occasions(
+    paths: Sequence[MessagePath], times: Sequence[float], release_ns: float = RELEASE_NS
+) -> int:
     """Count the separate incidents in which messages waited long at one place.
 
-    ``times`` has each message's wait there; long is half of their mean or more. Messages that
-    overlap and finish together count once, since one stall holds up all that are in flight.
-    Overlap alone is not enough, because independent waits also overlap if they are long. Times of
-    different clocks can't be compared, so only the clock with the most incidents counts.
+    ``times`` has each message's wait in seconds. A wait is long if it is at least half of the mean.
+    One stall holds up all messages in flight, so messages count once if they overlap and finish
+    within ``release_ns`` of each other. Times of different clocks cannot be compared, so only the
+    clock with the most incidents counts.
     """
     least = fmean(times) / 2
     held_up = (path for path, seconds in zip(paths, times, strict=True) if seconds >= least)
     occasions, last_end = Counter[int](), dict[int, int]()
     for path in sorted(held_up, key=lambda path: path.pieces[-1].end):
         gap = path.pieces[-1].end - last_end.get(path.clock, -math.inf)
-        occasions[path.clock] += gap > min(path.duration, RELEASE_NS)
+        occasions[path.clock] += gap > min(path.duration, release_ns)
         last_end[path.clock] = path.pieces[-1].end
     return max(occasions.values())
 
@@ -596,11 +606,15 @@ def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
     # Also check stalls. Even slower messages, such as the first of each channel, can displace the
     # messages with a backoff from the slowest group.
     earlier = {cost.place: cost.occasions for cost in before.stalls}
+    expected_p99 = _slowdown(before.typical, now.typical) * before.slowest.latency.mean
+    long_stall = max(LATE_TIMER_SECONDS, DRIFT_FACTOR * expected_p99)
     for stall in now.stalls:
         was, seconds = before.slowest.at(stall.place).seconds.mean, stall.seconds.mean
-        frequent = stall.occasions >= LEAST_STALLS * (1 + earlier.get(stall.place, 0))
+        expected = 1 + earlier.get(stall.place, 0)
+        frequent = stall.occasions >= LEAST_STALLS * expected
+        severe = seconds > long_stall and stall.disjoint >= LEAST_LONG_STALLS * expected
         late = _is_only_late(stall.place, seconds, now.typical)
-        if frequent and seconds > TAIL_FACTOR * was and not late:
+        if (frequent or severe) and seconds > TAIL_FACTOR * was and not late:
             yield PathChange(stall.place, "tail", was, seconds, seconds - was)
 
 

@@ -62,6 +62,10 @@ CASES: dict[str, tuple[Callable[[int], Waits], set[str]]] = {
         set(),
     ),
     "one stall": (lambda n: USUAL + [("lock", "metrics", 99)] * (50 < n < 58), set()),
+    "a background job that holds a lock twice": (
+        lambda n: USUAL + [("lock", "policy", 700 - 10 * (n % 100))] * (60 < n % 100 < 67),
+        {"policy tail"},
+    ),
     "a slower machine": (lambda _: [(kind, at, 2 * ms) for kind, at, ms in USUAL], set()),
     "a timeout on a starved host": (
         lambda n: [*USUAL, ("runnable", "encode", 20)] + [("timer", "hedge", 25)] * (n % 5 == 0),
@@ -85,6 +89,15 @@ def test_only_a_change_of_the_code_names_a_function(case: str) -> None:
 
 def test_one_stall_counts_once_on_hosts_with_different_clocks() -> None:
     assert not grown(costs(lambda _: USUAL, hosts=3), costs(CASES["one stall"][0], hosts=3))
+
+
+def test_two_stalls_within_the_usual_tail_latency_name_no_function() -> None:
+    def slow_disk(number: int) -> Waits:
+        return USUAL + [("disk", "open", 60)] * (number % 40 == 9)
+
+    stalled = costs(lambda n: slow_disk(n) + [("lock", "log", 50)] * (n % 100 == 0))
+
+    assert not grown(costs(slow_disk), stalled)
 
 
 def test_a_slower_link_is_network_time_but_a_slower_machine_is_not() -> None:
