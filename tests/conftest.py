@@ -76,11 +76,11 @@ def _working(*commands: str) -> str | None:
                 text=True,
                 timeout=20,
             )
-            said = done.stderr or done.stdout if done.returncode else None
+            output = done.stderr or done.stdout if done.returncode else None
         except (OSError, subprocess.TimeoutExpired) as error:
-            said = str(error)
-        if said is not None:
-            return f"no {command} here: {(said.strip().splitlines() or ['no reason given'])[-1]}"
+            output = str(error)
+        if output is not None:
+            return f"no {command} here: {(output.strip().splitlines() or ['no reason given'])[-1]}"
     return None
 
 

@@ -11,7 +11,7 @@ from wktriage.plugin_support.action_base import REQUEST, TriageAction, stack_opt
 from wktriage.plugin_support.answers import published
 from wktriage.plugin_support.exit_codes import HARD_STOP
 from wktriage.plugin_support.extra_vars import typed_variables
-from wktriage.report.text.screen import LIGHT_CAPACITY
+from wktriage.report.text.terminal_output import LIGHT_CAPACITY
 from wktriage.report.text.verdict_text import completed
 from wktriage.run import planning, recovery
 from wktriage.run.baseline import gate

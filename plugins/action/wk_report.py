@@ -20,7 +20,7 @@ from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.report import source
 from wktriage.report.cases import case_page
 from wktriage.report.text.verdict_text import headline
-from wktriage.run.verdicts import cached_summary, cached_verdict, judged_bundle
+from wktriage.run.verdicts import cached_summary, cached_verdict, open_cached
 
 NAMES = ("verdict.json", "summary.md", "report.html")
 PUBLISHED: Final = ("category", "component", "nodes", "confidence", "headline")
@@ -66,7 +66,7 @@ class ActionModule(TriageAction):
         if self.dry:
             return result
         checkout = Path(arguments["checkout"]) if arguments["checkout"] else None
-        bundle = judged_bundle(directory)
+        bundle = open_cached(directory)
         code = source.read(bundle, verdict, checkout)
         report.write_summary(bundle, verdict, out, source=code, text=summary)
         result |= {"source": code.rows(verdict), "summary_file": str(out / NAMES[1])}

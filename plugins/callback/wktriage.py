@@ -46,7 +46,7 @@ from wktriage.core.terminal import visible
 from wktriage.diagnosis import verdict_files
 from wktriage.incidents.run_names import name_of
 from wktriage.plugin_support import answers, console, headings, inventories
-from wktriage.report.text import changes, screen
+from wktriage.report.text import changes, terminal_output
 from wktriage.report.text.verdict_text import completed
 from wktriage.run.record import RunPaths, interrupt
 
@@ -89,7 +89,7 @@ class CallbackModule(DefaultCallback):
         self._report: dict[str, Any] = {}
         self._outcome: dict[str, Any] = {}
         self._answer: dict[str, Any] = {}
-        self._owes_answer = False
+        self._expects_answer = False
         self._hidden = False
         self._broken = False
         self._noting = False
@@ -140,7 +140,7 @@ class CallbackModule(DefaultCallback):
         for signum in (signal.SIGINT, signal.SIGTERM):
             signal.signal(signum, partial(self._interrupt, signal.getsignal(signum)))
         file = Path(playbook._file_name).resolve()
-        self._owes_answer = file == ROOT / "triage.yml" or file.parent == ROOT / "playbooks"
+        self._expects_answer = file == ROOT / "triage.yml" or file.parent == ROOT / "playbooks"
         self._default("v2_playbook_on_start", playbook)
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
@@ -232,8 +232,11 @@ class CallbackModule(DefaultCallback):
         self._default("v2_playbook_on_stats", stats)
         if self._outcome:
             rows = self._outcome["outcome_lines"]
-            rows = [(k, completed(v, self._stack) if k == screen.COMMAND else v) for k, v in rows]
-            page = (screen.REPORT, shown_path(Path(str(self._outcome["case_file"]))))
+            rows = [
+                (k, completed(v, self._stack) if k == terminal_output.COMMAND else v)
+                for k, v in rows
+            ]
+            page = (terminal_output.REPORT, shown_path(Path(str(self._outcome["case_file"]))))
             self._show([*rows, page], constants.COLOR_CHANGED)
         elif self._report:
             self._show_verdict()
@@ -242,7 +245,7 @@ class CallbackModule(DefaultCallback):
             self._head(f"failed on {', '.join(failed)}", constants.COLOR_ERROR)
         elif failed:
             self._head("done; the verdict is not healthy", None)
-        elif self._owes_answer and f"{answers.PREFIX}exit_code" not in self._answer:
+        elif self._expects_answer and f"{answers.PREFIX}exit_code" not in self._answer:
             self._refuse(answers.MISSING)
         else:
             self._head("done", constants.COLOR_OK)
@@ -351,8 +354,8 @@ class CallbackModule(DefaultCallback):
         if result.get("verdict_file") and not self._hidden:
             self._report = dict(result)
 
-    def _show(self, rows: list[screen.Row], color: str) -> None:
-        first, *rest = screen.lines(rows, console.width())
+    def _show(self, rows: list[terminal_output.Row], color: str) -> None:
+        first, *rest = terminal_output.lines(rows, console.width())
         self._say(f"\n{first}", color)
         self._say("\n".join([*rest, " "]))
 
@@ -360,7 +363,7 @@ class CallbackModule(DefaultCallback):
         verdict = verdict_files.read(Path(str(self._report["verdict_file"])))
         healthy = verdict["category"] == "healthy" and not changes.regression(verdict)
         page = self._report.get("report_file") or self._report.get("summary_file")
-        rows = screen.verdict_rows(
+        rows = terminal_output.verdict_rows(
             verdict,
             run=name_of(Path(str(self._report["run"]))) if "run" in self._report else None,
             # The next step after a replay needs a real cluster.

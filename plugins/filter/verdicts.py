@@ -19,7 +19,7 @@ from wktriage.incidents.run_names import run_path
 from wktriage.report import source
 from wktriage.report.cases import case_page
 from wktriage.report.summary import render
-from wktriage.run.verdicts import cached_verdict, judged_bundle
+from wktriage.run.verdicts import cached_verdict, open_cached
 
 
 def classify(run: str, runs_dir: str = "") -> Verdict:
@@ -42,7 +42,7 @@ def summary(
         path = run_path(run, runs)
         cases = case_page.links(path, runs) if link_cases else []
         with opened(path) as directory:
-            bundle = judged_bundle(directory)
+            bundle = open_cached(directory)
             left = (bundle.manifest or {}).get(LEFT)
             code = source.read(bundle, verdict, Path(checkout).expanduser() if checkout else None)
     return render(verdict, cases, left, Path(template).expanduser() if template else None, code)

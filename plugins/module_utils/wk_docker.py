@@ -137,11 +137,11 @@ def summary(container: Mapping[str, Any]) -> dict[str, Any]:
 def own_containers(project: str) -> list[dict[str, Any]]:
     """Return a project's containers. Raises DockerError if the harness did not create them all."""
     found = containers(project)
-    foreign = [each["Name"].lstrip("/") for each in found if not label(each, OWNER_LABEL)]
-    if foreign:
+    unowned = [each["Name"].lstrip("/") for each in found if not label(each, OWNER_LABEL)]
+    if unowned:
         raise DockerError(
             "compose project %s has containers that the harness did not create (%s): choose "
-            "another name with --stack-project NAME" % (project, ", ".join(foreign))
+            "another name with --stack-project NAME" % (project, ", ".join(unowned))
         )
     return found
 

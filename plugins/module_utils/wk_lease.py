@@ -144,7 +144,7 @@ def take(files: list[str], holder: dict[str, Any], host_dir: str, project: str) 
                 # Several inventory hosts may be one machine: the first one took the lock.
                 return False
     except (LockHeldError, OSError):
-        let_go(taken)
+        release_all(taken)
         raise
     if os.fork() == 0:
         try:
@@ -155,7 +155,7 @@ def take(files: list[str], holder: dict[str, Any], host_dir: str, project: str) 
     return True
 
 
-def let_go(taken: list[tuple[str, int]]) -> None:
+def release_all(taken: list[tuple[str, int]]) -> None:
     """Remove lock files that are still ours."""
     for path, fd in taken:
         if is_at(path, fd):
@@ -187,7 +187,7 @@ def keep(taken: list[tuple[str, int]], host_dir: str, project: str) -> None:
             end(host_dir, project)
             break
         time.sleep(0.5)
-    let_go(taken)
+    release_all(taken)
 
 
 def end(host_dir: str, project: str) -> None:

@@ -231,7 +231,7 @@ def _collect(run: Run, target: Target) -> None:
     handle = target["handle"]
     if handle.get("kind") == "http":
         # One deadline for all, so that a target that does not answer costs the timeout only once.
-        deadline = time.monotonic() + run.patience(target, limits.LOGS_TIMEOUT)
+        deadline = time.monotonic() + run.timeout_for(target, limits.LOGS_TIMEOUT)
         for kind in (OUTPUT, *KINDS) if handle.get("logs_url") else ():
             _write(run, target, kind, copy_served, handle["logs_url"], "/" + kind, deadline)
         return

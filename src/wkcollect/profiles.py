@@ -140,7 +140,7 @@ class Profiles:
     def _stacks(self, node: Target, name: str, *, late: bool = False) -> None:
         run, began = self._run, time.monotonic()
         try:
-            body = run.ask(node, STACKS, run.patience(node, limits.PPROF_TIMEOUT))
+            body = run.ask(node, STACKS, run.timeout_for(node, limits.PPROF_TIMEOUT))
         except RequestError as failure:
             if run.window.opened:
                 run.evidence.tally("goroutine-series").note(began, failure)
@@ -220,7 +220,7 @@ class Profiles:
             return
         seconds = max(1, round(min(self._seconds, TRACE_SECONDS)))
         page = f"/debug/pprof/trace?seconds={seconds}"
-        timeout = seconds + run.patience(node, limits.PROFILE_SLACK)
+        timeout = seconds + run.timeout_for(node, limits.PROFILE_SLACK)
         run.evidence.store(
             "execution-trace",
             f"traces/node{node['id']}.trace",
@@ -251,7 +251,7 @@ class Profiles:
 
     def _dump(self, node: Target, pages: tuple[tuple[str, str, str], ...]) -> None:
         # One deadline for all, so that a node that does not answer costs the timeout only once.
-        timeout = self._run.patience(node, limits.PPROF_TIMEOUT * len(pages))
+        timeout = self._run.timeout_for(node, limits.PPROF_TIMEOUT * len(pages))
         deadline = time.monotonic() + timeout
         for collector, name, page in pages:
             left = max(0.1, deadline - time.monotonic())

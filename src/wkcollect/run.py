@@ -81,7 +81,7 @@ class Run:
         """Return whether a target did not answer its last two requests."""
         return self._silent.get(target["name"], 0) > 1
 
-    def patience(self, target: Target, seconds: float) -> float:
+    def timeout_for(self, target: Target, seconds: float) -> float:
         """Return ``seconds``, or a short timeout if the target has stopped responding."""
         return limits.SILENT_NODE_TIMEOUT if self.silent(target) else seconds
 

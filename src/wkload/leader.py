@@ -20,7 +20,15 @@ from socketserver import ThreadingTCPServer
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
-from wkload.steps import Document, counted, judged, next_rate, outcome, recovered, window_rate
+from wkload.steps import (
+    Document,
+    counted,
+    evaluate_step,
+    next_rate,
+    outcome,
+    recovered,
+    window_rate,
+)
 
 TOKEN = "WK_BENCH_WORKER_TOKEN"
 # Counters are published at the start, which opens the window, and then at dev-sim's interval.
@@ -257,7 +265,7 @@ class Load:
             began = time.monotonic()
             self._start(rate, seconds, warm=True)
             connecting = time.monotonic() - began
-            steps.append(judged(self._finish(rate, seconds), plan["p99"]))
+            steps.append(evaluate_step(self._finish(rate, seconds), plan["p99"]))
             self.result = dict(self.result, steps=counted(steps, plan))
             drained = steps[-1]["drained"]
 

@@ -138,7 +138,7 @@ def _rounded(rate: float) -> float:
     return float(f"{rate:.3g}")
 
 
-def judged(step: Document, p99: float) -> Document:
+def evaluate_step(step: Document, p99: float) -> Document:
     """Return the step with the keys ``passed`` and ``doubtful`` added.
 
     A step passes if it sent at least ``OFFER_MET_SHARE`` of its messages, met the ``p99`` limit (in

@@ -24,7 +24,7 @@ FORBIDDEN = {
     "note to oneself": r"\b(?:TO" + "DO|FIX" + r"ME|XX" + r"X)\b",
 }
 #: Not ours word by word: the licence text, locks, recordings, vendored scripts.
-FOREIGN = re.compile(
+EXTERNAL = re.compile(
     r"LICENSE|.*\.lock|incidents/.*|tests/fixtures/.*|.*/vendor/.*|.*\.min\.(js|css)"
 )
 
@@ -56,7 +56,7 @@ def has_heading(page: Path, anchor: str) -> bool:
 def test_relative_links_lead_somewhere() -> None:
     broken = []
     for path in tracked():
-        if path.suffix != ".md" or FOREIGN.fullmatch(str(path)):
+        if path.suffix != ".md" or EXTERNAL.fullmatch(str(path)):
             continue
         text = (ROOT / path).read_text(encoding="utf-8")
         for target, anchor in re.findall(r"\]\(([^)#\s]*)#?([^)]*)\)", text):
@@ -71,7 +71,7 @@ def test_tracked_files_hold_no(what: str) -> None:
     pattern = re.compile(FORBIDDEN[what])
     found = []
     for path in tracked():
-        if FOREIGN.fullmatch(str(path)):
+        if EXTERNAL.fullmatch(str(path)):
             continue
         raw = (ROOT / path).read_bytes()
         if b"\0" in raw:  # a picture or an archive holds no words, only bytes that look so

@@ -20,7 +20,7 @@ SKILL = ROOT / "skills/wukongim-perf-triage/SKILL.md"
 HAND_WRITTEN = [p for p in ROOT.glob("docs/**/*.md") if gen_docs.NOTE not in p.read_text("utf-8")]
 PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", SKILL, *sorted(HAND_WRITTEN)]
 #: The checkout's own file, not ours.
-FOREIGN = "docs/development/"
+EXTERNAL = "docs/development/"
 
 
 def typed(text: str) -> list[str]:
@@ -70,7 +70,7 @@ def test_commands_and_paths_exist(page: Path) -> None:
             assert all((ROOT / w).is_file() for w in books), code
     folders = "docs|inventory|knobs|playbooks|roles|scenarios|schemas|skills|src|tests|tools"
     for named in re.findall(rf"`((?:{folders})/[\w/.-]*)[` ]", text):
-        if FOREIGN not in named:
+        if EXTERNAL not in named:
             assert (ROOT / named).exists(), named
 
 

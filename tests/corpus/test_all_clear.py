@@ -151,13 +151,13 @@ def test_a_bundle_of_ours_without_its_record_is_not_taken_for_another_tools(tmp_
 
 def test_a_renamed_counter_fails_no_healthy_run_and_is_named_everywhere(tmp_path: Path) -> None:
     bundle, out = damaged("baseline", renamed(DELIVERED), tmp_path), tmp_path / "out"
-    code, screen = wktriage("classify", bundle, "--out", out)
+    code, printed = wktriage("classify", bundle, "--out", out)
     verdict = json.loads((out / "verdict.json").read_text())
     assert code == 4
     assert verdict["signals"]["deliveries_per_message"]["value"] is None
     assert verdict["missing_metrics"] == {DELIVERED: ["wk-node1", "wk-node2", "wk-node3"]}
     summary = (out / "summary.md").read_text().replace("\\", "")
-    for text in (screen, summary, (out / "report.html").read_text()):
+    for text in (printed, summary, (out / "report.html").read_text()):
         assert DELIVERED in text
         assert templates.say("Gap", gap=checks.Gap("deliveries", checks.Lack(""))) in text
 
@@ -286,7 +286,7 @@ def test_damaged_evidence_is_never_a_confident_lie(names: str) -> None:
         in_full("ticker-leak", "pprof/series/{key}/*", "truncate"),
     ],
 )
-def test_variants_that_were_once_judged_wrongly(name: str, target: str, damage: str) -> None:
+def test_variants_that_were_once_analyzed_wrongly(name: str, target: str, damage: str) -> None:
     (finding,) = robustness.run([Trial(CASES[name], target, damage)])
     assert finding.mistake == ""
     # Or the damage did not reach the verdict.

@@ -44,7 +44,7 @@ def carrying(healthy: Path, copy: Path, **changes: Any) -> Path:
     return copy
 
 
-def test_an_older_bundle_is_judged_by_the_installation_which_is_said(healthy: Path) -> None:
+def test_an_older_bundle_is_analyzed_by_the_installation_which_is_reported(healthy: Path) -> None:
     verdict = verdict_of(healthy)
     assert verdict["category"] == "healthy"
     assert [line for line in verdict["inferred"] if line.startswith(INFERRED)]

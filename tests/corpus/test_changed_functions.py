@@ -11,7 +11,7 @@ import pytest
 from msgspec.structs import replace
 from tests.support import incidents
 from tests.support.incidents import copied, in_full, recorded
-from tests.support.screens import assert_snapshot
+from tests.support.snapshots import assert_snapshot
 
 from wktriage import redaction, report
 from wktriage.bundle import manifest
@@ -28,12 +28,12 @@ from wktriage.profiles import pprof
 from wktriage.profiles.stacks import MODULE
 from wktriage.report.cases import comment
 from wktriage.report.text import changes as changes_text
-from wktriage.report.text import screen
+from wktriage.report.text import terminal_output
 from wktriage.run.verdicts import cached_summary
 from wktriage.trials import changes, engine
 from wktriage.trials.decisions import costs
 from wktriage.trials.designs import call_site
-from wktriage.verdict.classification import judge, verdict_of
+from wktriage.verdict.classification import analyze, verdict_of
 
 
 def pair_of(case: Case, base: str, head: str) -> list[tuple[Run, Run]]:
@@ -54,7 +54,7 @@ def test_the_function_behind_a_real_change_is_named(
     # These recordings have one dump of each node, where runs now have 30 samples like it.
     monkeypatch.setattr(NodeProfiles, "samples", property(lambda node: [node.dump] * 30))
     # Not the bundle that an earlier test has left open, with its one sample.
-    monkeypatch.setattr(changes, "judged_bundle", Bundle.open)
+    monkeypatch.setattr(changes, "open_cached", Bundle.open)
     healthy, broken = (Bundle.open(recorded(name)) for name in ("healthy", incident))
     verdict = incidents.verdict(incident)
     case = Case.create(tmp_path, "Worse?", Subject())
@@ -122,15 +122,15 @@ def test_a_run_carries_its_reference_and_shows_what_changed(tmp_path: Path) -> N
     verdict, alone = verdict_of(run), incidents.verdict("healthy")
     assert (verdict["category"], verdict["confidence"]) == ("healthy", alone["confidence"])
     assert [f["line"] for f in verdict["findings"][:1]] == [24]
-    assert_snapshot("changed-function", screen.verdict_rows(verdict, run="e5b5"))
+    assert_snapshot("changed-function", terminal_output.verdict_rows(verdict, run="e5b5"))
     report.write_all(Bundle.open(run), verdict, run)
     assert all("p.derive" in (run / name).read_text() for name in (report.SUMMARY, report.PAGE))
-    fixed = judge(Bundle.open(recorded("healthy")), Bundle.open(run))
+    fixed = analyze(Bundle.open(recorded("healthy")), Bundle.open(run))
     assert [f["change"] < 0 for f in fixed["changes"]["functions"]] == [True]
     assert fixed["findings"] == alone["findings"]
 
 
-def test_the_summary_of_a_run_is_kept_but_a_foreign_one_is_not_trusted(
+def test_the_summary_of_a_run_is_kept_but_an_untrusted_one_is_not_trusted(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     run = copied("healthy", tmp_path / "run")
@@ -141,10 +141,13 @@ def test_the_summary_of_a_run_is_kept_but_a_foreign_one_is_not_trusted(
     assert cached_summary(run) == first
 
 
-def test_a_run_without_a_reference_has_its_largest_consumers_and_a_short_screen() -> None:
+def test_a_run_without_a_reference_has_its_largest_consumers_and_a_short_output() -> None:
     verdict = incidents.verdict("healthy")
     largest = [site for site in verdict["code_locations"] if site["kind"] == "cpu"]
-    assert len(screen.lines(screen.verdict_rows(verdict, report="page"))) <= screen.LINES
+    assert (
+        len(terminal_output.lines(terminal_output.verdict_rows(verdict, report="page")))
+        <= terminal_output.LINES
+    )
     _, rows = changes_text.shown(verdict)
     assert len(rows[1:]) == len(largest) == 3
     assert all(f".go:{site['line']}" in str(rows) for site in largest)

@@ -17,7 +17,7 @@ from wktriage.core.declarations import problem
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.verification import ANOMALIES, OVER_LIMIT
 from wktriage.report.html import page
-from wktriage.report.text import screen
+from wktriage.report.text import terminal_output
 from wktriage.trials import validity
 from wktriage.verdict import queries
 from wktriage.verdict.classification import verdict_of
@@ -81,10 +81,13 @@ def test_a_scenario_may_set_its_own_limit_on_a_recovery_time(seconds: int, categ
     assert diagnose(run(**FAULT, delivery_recovery_seconds=seconds), success).category == category
 
 
-def judged(root: Path) -> Verdict:
+def analyzed(root: Path) -> Verdict:
     verdict = verdict_of(root)
     assert problem(verdict, Verdict) is None
-    assert len(screen.lines(screen.verdict_rows(verdict, report="report.html"))) <= screen.LINES
+    assert (
+        len(terminal_output.lines(terminal_output.verdict_rows(verdict, report="report.html")))
+        <= terminal_output.LINES
+    )
     return verdict
 
 
@@ -104,8 +107,8 @@ def test_the_recovery_decides_a_run_with_a_fault(
         Cluster(outage=(9, outage_end)),
     )
     write(root, cluster.events(), ev.ClientPlan("pause", limit), cluster.steps())
-    verdict = judged(root)
-    found = validity.worst_flaw(verdict)
+    verdict = analyzed(root)
+    found = validity.why_invalid(verdict)
     assert (verdict["category"], found and found.kind) == (category, flaw)
     assert (queries.signal(verdict, "send_recovery_seconds") is None) == (outage_end == 30)
 
@@ -118,7 +121,7 @@ def test_a_requested_client_without_its_evidence_is_never_healthy(
     events = finished(event for event in Cluster().events() if not isinstance(event, lacking))
     plan = ev.ClientPlan(membership_changes=lacking is ev.Membership)
     write(root, events[:-1] if lacking is ev.End else events, plan)
-    verdict = judged(root)
+    verdict = analyzed(root)
     assert verdict["category"] == "insufficient_evidence"
     assert [gap["check"] for gap in verdict["unknown"] if gap["due"]] == ["client"]
 
@@ -128,7 +131,7 @@ def test_an_anomaly_cites_its_events_and_the_report_escapes_them(tmp_path: Path)
     at, delivery = next((n, e) for n, e in enumerate(events) if isinstance(e, ev.Delivery))
     events[at] = replace(delivery, payload="<marquee>{{ 6 * 7 }}")
     write(root, events, ev.ClientPlan())
-    verdict = judged(root)
+    verdict = analyzed(root)
     (anomaly,) = verdict["client"]["anomalies"]
     send, shown = (events[cited["line"] - 1] for cited in anomaly["citations"])
     assert (type(send), send.message, shown) == (ev.Send, delivery.message, events[at])

@@ -36,7 +36,7 @@ from wktriage.report.text import verdict_text
 from wktriage.request import knobs
 from wktriage.run import baseline
 from wktriage.trials.designs.call_site import suspect
-from wktriage.verdict.classification import judge, verdict_of
+from wktriage.verdict.classification import analyze, verdict_of
 
 SLOW = {"send_server_latency_mean": 1.0, "send_server_latency_p99": 2.4, "sendack_rate": 100}
 CALLS = {
@@ -578,7 +578,7 @@ def test_a_lighter_run_of_the_same_build_excuses_no_function(tmp_path: Path) -> 
 
 def test_a_reference_with_the_same_defect_does_not_hide_it() -> None:
     run, same = (Bundle.open(recorded("regexp")) for _ in range(2))
-    verdict = judge(run, same)
+    verdict = analyze(run, same)
     assert verdict.pop("changes")["functions"] == []
     assert verdict == incidents.verdict("regexp")
 

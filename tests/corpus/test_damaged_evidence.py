@@ -23,7 +23,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom, usage
 from wktriage.cli import main
 from wktriage.request import scenarios
-from wktriage.verdict.classification import judge, verdict_of
+from wktriage.verdict.classification import analyze, verdict_of
 
 FAMILIES = ("a_total", "b_seconds", "c_total", "d")
 SCRAPE = b"""# HELP a_total A.
@@ -45,7 +45,7 @@ e 1
 """
 
 
-def judged(source: Path, target: Path, hurt: Callable[[Path], object]) -> dict[str, Any]:
+def analyzed(source: Path, target: Path, hurt: Callable[[Path], object]) -> dict[str, Any]:
     """Return the verdict of a copy to which something happened before it was sealed."""
     shutil.copytree(source, target)
     hurt(target)
@@ -59,7 +59,7 @@ def rewritten(file: str, change: Callable[[bytes], bytes]) -> Callable[[Path], o
 
 def test_a_cut_scrape_is_no_other_node(tmp_path: Path) -> None:
     half = rewritten("metrics/node1-before.prom", lambda data: data[: len(data) // 3])
-    verdict = judged(recorded("paused-node"), tmp_path / "b", half)
+    verdict = analyzed(recorded("paused-node"), tmp_path / "b", half)
     assert (verdict["category"], verdict["nodes"]) == ("send_path", ["wk-node2"])
     assert any("metrics/node1-before.prom" in text for text in verdict["inferred"])
 
@@ -70,7 +70,7 @@ def test_a_healthy_run_stays_healthy_in_any_order(tmp_path: Path) -> None:
             rows = file.read_bytes().splitlines(keepends=True)
             file.write_bytes(b"".join([*rows[30:60], *rows[:30], *rows[::-1]]))
 
-    verdict = judged(recorded("baseline"), tmp_path / "b", hurt)
+    verdict = analyzed(recorded("baseline"), tmp_path / "b", hurt)
     assert verdict["category"] == "healthy"
 
 
@@ -83,7 +83,7 @@ def test_a_verdict_is_less_sure_without_what_it_cites(tmp_path: Path) -> None:
         for file in cited - {"status.jsonl"}:
             (root / file).unlink()
 
-    verdict = judged(recorded("paused-node"), tmp_path / "b", hurt)
+    verdict = analyzed(recorded("paused-node"), tmp_path / "b", hurt)
     assert verdict["confidence"] <= whole["confidence"] - 0.05
 
 
@@ -142,7 +142,7 @@ def test_a_file_that_became_a_fifo_is_not_waited_for(tmp_path: Path) -> None:
         assert bundle.read_bytes(name) is None
         assert bundle.sha256(name) == ""
         assert list(bundle.lines(name)) == []
-    assert judge(bundle)["category"] == "insufficient_evidence"
+    assert analyze(bundle)["category"] == "insufficient_evidence"
 
 
 def test_no_figure_depends_on_how_a_python_adds(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -191,7 +191,7 @@ def test_changed_counters_print_no_more_than_others(tmp_path: Path) -> None:
         file.write_text(text)
 
     bundle = tmp_path / "b"
-    judged(recorded("paused-node"), bundle, hurt)
+    analyzed(recorded("paused-node"), bundle, hurt)
     assert len(CliRunner().invoke(main.group, ["explain", str(bundle)]).output) < 20_000
 
 
@@ -210,7 +210,7 @@ def test_without_a_simulator_the_gateways_tell_how_users_fare(
         listed = json.loads((root / "manifest.json").read_text()) | {"scenario": "attached"}
         (root / "manifest.json").write_text(json.dumps(listed))
 
-    verdict = judged(recorded(incident), tmp_path / "b", attach)
+    verdict = analyzed(recorded(incident), tmp_path / "b", attach)
     assert (verdict["category"], verdict["nodes"]) == (category, nodes)
     about_clients = [row for row in verdict["unknown"] if str(row["signal"]).startswith("sim_")]
     assert len(about_clients) == 1

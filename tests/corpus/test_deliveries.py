@@ -25,7 +25,7 @@ def test_a_planted_repetition_fails_the_run_and_every_search() -> None:
     assert miscount["share"] == pytest.approx(0.04, abs=0.001)
     steps = verdict["deliveries"]["steps"]
     assert [step["adds_up"] for step in steps] == [None, True, True, True, False, True]
-    flaw = validity.worst_flaw(verdict)
+    flaw = validity.why_invalid(verdict)
     assert (verdict["category"], flaw and flaw.kind) == ("delivery_path", "lost_deliveries")
 
 
@@ -38,7 +38,7 @@ def test_routes_lost_at_the_start_are_tested_by_a_settled_start() -> None:
     assert (step["knob"], step["to"], step["by"]) == ("start_at_once", "false", "harness")
 
 
-def test_routes_lost_in_a_restart_are_told_beside_it() -> None:
+def test_routes_lost_in_a_restart_are_reported_with_it() -> None:
     verdict = incidents.verdict("routes-after-restart")
     routes = verdict["deliveries"]["missing_routes"]
     assert routes is not None

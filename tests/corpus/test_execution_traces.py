@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from msgspec.structs import replace
-from tests.support import incidents, schemas, screens
+from tests.support import incidents, schemas, snapshots
 from tests.support.citations import citations, verify_citation
 from tests.support.wrappings import FIXTURES, real
 from tools.accuracy import path_score
@@ -37,11 +37,11 @@ from wktriage.importers.archive import unpack_bundle
 from wktriage.plugin_support.exit_codes import exit_code
 from wktriage.profiles import critical_path, execution_trace, timelines
 from wktriage.report.html import page, waterfall
-from wktriage.report.text import screen, verdict_text
+from wktriage.report.text import terminal_output, verdict_text
 from wktriage.report.text.changes import heading
 from wktriage.trials.decisions.waits import within_pair
 from wktriage.verdict import changes
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 Opened = Callable[..., Bundle]
 
@@ -70,17 +70,17 @@ def test_each_label_gets_its_answer_and_no_tick_is_blamed(folder: Path, opened: 
         assert result == "right"
         assert float(ticks.rstrip("%")) < 1
         assert float(unknown.rstrip("%")) < 10
-        verdict = judge(now, before)
+        verdict = analyze(now, before)
         assert exit_code(verdict) == (3 if label.functions else 4)
         assert not any(verify_citation(now, citation) for citation in citations(verdict))
-        screens.assert_snapshot(f"traces-{label.traces}", screen.verdict_rows(verdict))
+        snapshots.assert_snapshot(f"traces-{label.traces}", terminal_output.verdict_rows(verdict))
 
 
 def test_traces_of_three_hosts_get_the_answer_of_one_host(
     opened: Opened, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     one_host, reference = opened("localfirst"), opened("unchanged")
-    expected, read = judge(one_host, reference), execution_trace.read
+    expected, read = analyze(one_host, reference), execution_trace.read
     clocks = iter([(0, 0), (10**15, 50_000_000), (10**12, -50_000_000)])
 
     def read_on_another_host(data: bytes, room: float) -> execution_trace.Trace:
@@ -91,11 +91,11 @@ def test_traces_of_three_hosts_get_the_answer_of_one_host(
         return dataclasses.replace(trace, start=start, end=end, booted=booted)
 
     monkeypatch.setattr(execution_trace, "read", read_on_another_host)
-    verdict = judge(Bundle.open(one_host.root, Budget(seconds=float("inf"))), reference)
+    verdict = analyze(Bundle.open(one_host.root, Budget(seconds=float("inf"))), reference)
     assert verdict["findings"][0]["function"] == expected["findings"][0]["function"]
     assert verdict["critical_path"]["journeys"][0]["unknown_share"] < 0.1
     assert 0 < (verdict["critical_path"]["clock_uncertainty"] or 0) < 0.0001
-    screens.assert_snapshot("traces-three-hosts", screen.verdict_rows(verdict))
+    snapshots.assert_snapshot("traces-three-hosts", terminal_output.verdict_rows(verdict))
 
 
 def test_traffic_without_the_known_handler_is_an_unrecognized_version(
@@ -104,19 +104,21 @@ def test_traffic_without_the_known_handler_is_an_unrecognized_version(
     data = (folder / "unchanged/node1.trace").read_bytes()
     (tmp_path / "node1.trace").write_bytes(data.replace(b"OnSendBatch", b"OnSendGroup"))
     for name, bundle in (("alone", opened(tmp_path)), ("in-a-run", run_with(str(tmp_path)))):
-        verdict = judge(bundle)
+        verdict = analyze(bundle)
         assert verdict["critical_path"]["version_recognized"] is False
-        screens.assert_snapshot(f"traces-unrecognized-{name}", screen.verdict_rows(verdict))
+        snapshots.assert_snapshot(
+            f"traces-unrecognized-{name}", terminal_output.verdict_rows(verdict)
+        )
 
 
 def test_a_mended_defect_is_a_gain(opened: Opened) -> None:
-    verdict = judge(opened("unchanged"), opened("commitlinger"))
+    verdict = analyze(opened("unchanged"), opened("commitlinger"))
     assert not verdict["findings"]
-    screens.assert_snapshot("traces-gain", screen.verdict_rows(verdict))
+    snapshots.assert_snapshot("traces-gain", terminal_output.verdict_rows(verdict))
 
 
 def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
-    verdict = judge(bundle := opened("unchanged"))
+    verdict = analyze(bundle := opened("unchanged"))
     sends, deliveries = verdict["critical_path"]["journeys"]
     files = bundle.root.glob("traces/*")
     followed, _ = critical_path.follow(
@@ -132,7 +134,7 @@ def test_paths_cross_the_nodes_and_add_up(opened: Opened) -> None:
     assert any(
         finding["function"].endswith("Coordinator).collect") for finding in verdict["findings"]
     )
-    screens.assert_snapshot("traces-alone", screen.verdict_rows(verdict))
+    snapshots.assert_snapshot("traces-alone", terminal_output.verdict_rows(verdict))
 
 
 def test_the_command_draws_both_sides_and_links_each_piece(folder: Path, tmp_path: Path) -> None:
@@ -150,7 +152,7 @@ def test_the_command_draws_both_sides_and_links_each_piece(folder: Path, tmp_pat
 def test_names_in_a_trace_are_escaped(folder: Path, opened: Opened, tmp_path: Path) -> None:
     data = (folder / "unchanged/node1.trace").read_bytes()
     (tmp_path / "trace?seconds=4").write_bytes(data.replace(b"collectBatch", b"<img src=xy>"))
-    html = page.render(opened(tmp_path), judge(opened(tmp_path)))
+    html = page.render(opened(tmp_path), analyze(opened(tmp_path)))
     assert "&lt;img" in html
     assert "<img src" not in html
 
@@ -160,15 +162,15 @@ def test_a_cut_trace_ends_the_paths_and_the_comparison(
 ) -> None:
     shutil.copytree(folder / "equal", tmp_path, dirs_exist_ok=True)
     (tmp_path / "node3.trace").write_bytes((tmp_path / "node3.trace").read_bytes()[:99_999])
-    assert not judge(opened("unchanged"), opened(tmp_path))["findings"]
-    verdict = judge(opened(tmp_path), opened("unchanged"))
-    screens.assert_snapshot("traces-cut", screen.verdict_rows(verdict))
+    assert not analyze(opened("unchanged"), opened(tmp_path))["findings"]
+    verdict = analyze(opened(tmp_path), opened("unchanged"))
+    snapshots.assert_snapshot("traces-cut", terminal_output.verdict_rows(verdict))
 
 
 def test_traces_of_different_times_say_so(opened: Opened) -> None:
     mixed = opened("unchanged/node1.trace", "equal/node2.trace", "localfirst/node3.trace")
-    screens.assert_snapshot(
-        "traces-in-turn", screen.verdict_rows(judge(mixed, opened("unchanged")))
+    snapshots.assert_snapshot(
+        "traces-in-turn", terminal_output.verdict_rows(analyze(mixed, opened("unchanged")))
     )
 
 
@@ -185,7 +187,9 @@ def test_a_trace_beyond_the_budget_is_unknown(opened: Opened) -> None:
 def test_another_program_has_no_messages(opened: Opened, tmp_path: Path) -> None:
     data = lzma.decompress((FIXTURES / "go-trace/go1.25.trace.xz").read_bytes())
     (tmp_path / "trace.out").write_bytes(data)
-    screens.assert_snapshot("traces-foreign", screen.verdict_rows(judge(opened(tmp_path))))
+    snapshots.assert_snapshot(
+        "traces-foreign", terminal_output.verdict_rows(analyze(opened(tmp_path)))
+    )
 
 
 def test_a_real_pair_votes_for_the_planted_wait_only(opened: Opened) -> None:
@@ -194,12 +198,12 @@ def test_a_real_pair_votes_for_the_planted_wait_only(opened: Opened) -> None:
     assert not within_pair(base, equal)
 
 
-def test_a_crash_beside_traces_comes_first_and_is_no_reference(
+def test_a_crash_next_to_traces_comes_first_and_is_no_reference(
     opened: Opened, tmp_path: Path
 ) -> None:
     (tmp_path / "panic.log").write_text(real("go/panic.log"))
     both = opened("equal/node1.trace", tmp_path)
-    assert judge(both)["headline"] == judge(opened(tmp_path))["headline"]
+    assert analyze(both)["headline"] == analyze(opened(tmp_path))["headline"]
     assert comparability.refusals(opened(tmp_path), both)
 
 
@@ -225,7 +229,7 @@ def run_with(folder: Path, tmp_path_factory: pytest.TempPathFactory) -> Callable
 
 
 def test_a_run_compares_its_path_with_the_one_that_it_carries(run_with: Opened) -> None:
-    verdict = judge(run := run_with("commitlinger", "unchanged"))
+    verdict = analyze(run := run_with("commitlinger", "unchanged"))
     first = verdict["changes"]["functions"][0]
     assert first["function"] == verdict["findings"][0]["function"]
     assert (first["file"], first["wait"]["kind"]) == (
@@ -237,14 +241,14 @@ def test_a_run_compares_its_path_with_the_one_that_it_carries(run_with: Opened) 
     assert all(site["citations"][0]["file"].endswith(".trace") for site in waits), "no guesses"
     assert len(waterfall.read(run, verdict, None)["send"]) == 4
     schemas.validate("verdict", verdict)
-    screens.assert_snapshot("traces-in-a-run", screen.verdict_rows(verdict, run="e5b5"))
+    snapshots.assert_snapshot("traces-in-a-run", terminal_output.verdict_rows(verdict, run="e5b5"))
 
 
 @pytest.mark.parametrize("latency_rose", [True, False])
 def test_a_regression_leads_the_report_of_a_healthy_run(
     run_with: Opened, latency_rose: bool
 ) -> None:
-    verdict = judge(run := run_with("commitlinger", "unchanged"))
+    verdict = analyze(run := run_with("commitlinger", "unchanged"))
     for cost in verdict["changes"]["costs"]:
         cost["rose"] &= latency_rose
     subject = "delivery" if latency_rose else "collect"
@@ -252,14 +256,14 @@ def test_a_regression_leads_the_report_of_a_healthy_run(
     assert '<body class="is-regressed">' in html
     assert subject in html.partition("<h1")[2].partition('class="rest"')[0]
     assert subject in verdict_text.impact(verdict)
-    assert subject in screen.lines(screen.verdict_rows(verdict))[0]
+    assert subject in terminal_output.lines(terminal_output.verdict_rows(verdict))[0]
 
 
 def test_what_the_newest_reference_had_too_is_only_drift(run_with: Opened) -> None:
-    verdict = judge(run_with("commitlinger", "commitlinger", "unchanged"))
+    verdict = analyze(run_with("commitlinger", "commitlinger", "unchanged"))
     assert verdict["findings"]
     assert not verdict["changes"]["functions"]
-    rows = dict(screen.verdict_rows(verdict))
+    rows = dict(terminal_output.verdict_rows(verdict))
     assert "Coordinator).collect" in rows["drift"]
     assert not {"finding", "next"} & rows.keys()
 
@@ -269,7 +273,7 @@ def test_latency_that_rose_comes_before_a_gain(run_with: Opened) -> None:
     now = now._replace(totals={**now.totals, summary.SEND: 0.03})
     found = changes.document(comparison.compare([before], [now]))
     assert [cost["name"] for cost in found["costs"] if cost["rose"]] == [summary.SEND]
-    screens.assert_snapshot("traces-unexplained", [("compared", heading(found))])
+    snapshots.assert_snapshot("traces-unexplained", [("compared", heading(found))])
 
 
 @pytest.mark.parametrize(
@@ -300,7 +304,7 @@ def test_a_comparison_says_what_makes_its_runs_unlike(run_with: Opened) -> None:
 
 
 def test_a_reference_without_traces_hides_no_wait(run_with: Opened) -> None:
-    verdict = judge(run_with("commitlinger"), Bundle.open(incidents.recorded("healthy")))
+    verdict = analyze(run_with("commitlinger"), Bundle.open(incidents.recorded("healthy")))
     for cost in verdict["changes"]["costs"]:
         cost["by_function"] = True  # as with samples of goroutines on both sides
-    assert "Coordinator).collect" in dict(screen.verdict_rows(verdict))["finding"]
+    assert "Coordinator).collect" in dict(terminal_output.verdict_rows(verdict))["finding"]

@@ -20,7 +20,7 @@ from wktriage.core.errors import UsageError
 from wktriage.profiles import pprof
 from wktriage.redaction.pseudonyms import Pseudonyms
 from wktriage.report import export, source
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 CHANNEL = base64.urlsafe_b64encode(b"alice@bruno").decode().rstrip("=")
 PRIVATE = re.compile(rf"alice(?!blue)|bruno|张三|13800138000|203\.0\.113|2a00:|{CHANNEL}")
@@ -129,7 +129,7 @@ def test_archive_is_a_bundle_with_its_report(
     assert sum(bool(PRIVATE.search(text)) for text in texts) == files_with_ids
     assert copy.mismatches == []
     assert pprof.decode(copy.read_bytes("pprof/node1-cpu.pb.gz") or b"", [pprof.CPU])
-    assert judge(copy)["headline"] == judge(Bundle.open(run))["headline"]
+    assert analyze(copy)["headline"] == analyze(Bundle.open(run))["headline"]
 
 
 @pytest.mark.parametrize("asked", [[], ["--with-source"]])
@@ -140,7 +140,7 @@ def test_source_and_commit_subjects_only_leave_if_asked(run: Path, asked: list[s
     manifest.reseal(run)
     bundle = Bundle.open(run)
     line = source.Excerpt("send.go", 1, {1: "ownCode()"}, "abc ownSubject")
-    source.save(run, bundle, judge(bundle), source.SourceCode("", [source.Lookup(line)]))
+    source.save(run, bundle, analyze(bundle), source.SourceCode("", [source.Lookup(line)]))
     printed = wktriage("export", run, "--out", "sent.tar.gz", "--keep-ids", *asked)[1]
     sent = gzip.decompress(Path("sent.tar.gz").read_bytes())
     assert (b"ownCode" in sent, b"ownSubject" in sent) == (bool(asked), bool(asked))

@@ -16,7 +16,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from tests.support import schemas, screens
+from tests.support import schemas, snapshots
 from tests.support.citations import citations, verify_citation
 from tests.support.incidents import in_full, wktriage
 from tests.support.wrappings import FIXTURES
@@ -30,9 +30,9 @@ from wktriage.core.errors import UsageError
 from wktriage.diagnosis import scrapes
 from wktriage.diagnosis.document import Verdict
 from wktriage.importers import gate
-from wktriage.importers.archive import gathered
-from wktriage.report.text import screen
-from wktriage.verdict.classification import judge, verdict_of
+from wktriage.importers.archive import open_input
+from wktriage.report.text import terminal_output
+from wktriage.verdict.classification import analyze, verdict_of
 
 Edit = tuple[str, str, str]
 """Files (a glob), a regular expression in them, and what replaces it."""
@@ -56,7 +56,7 @@ def recorded(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def green(recorded: Path) -> Bundle:
-    with gathered([recorded / "green"], recorded.parent / "gate-runs") as folder:
+    with open_input([recorded / "green"], recorded.parent / "gate-runs") as folder:
         return Bundle.open(folder)
 
 
@@ -66,8 +66,8 @@ def folder(recorded: Path, tmp_path: Path) -> Path:
     return Path(shutil.copytree(recorded / "green/artifacts", tmp_path / "artifacts"))
 
 
-def judged(*paths: Path) -> Verdict:
-    with gathered(paths) as bundle:
+def analyzed(*paths: Path) -> Verdict:
+    with open_input(paths) as bundle:
         return verdict_of(bundle)
 
 
@@ -80,23 +80,23 @@ def edit(root: Path, *edits: Edit) -> None:
 
 
 def test_a_green_run_is_healthy_although_it_misses_our_own_limit(green: Bundle) -> None:
-    verdict = judge(green)
+    verdict = analyze(green)
     assert float(verdict["signals"]["send_server_latency_mean"]["value"] or 0) > 0.25
     assert (verdict["category"], verdict["gate"]["at_fault"]) == ("healthy", "nobody")
     assert verdict["signals"]["deliveries_repeated_ratio"]["value"] is None, "its load is unknown"
-    screens.assert_snapshot("gate-green", screen.verdict_rows(verdict))
+    snapshots.assert_snapshot("gate-green", terminal_output.verdict_rows(verdict))
 
 
 def test_a_lock_gets_its_line_and_what_changed(recorded: Path, green: Bundle) -> None:
-    with gathered([recorded / "lock"]) as root:
-        verdict = judge(bundle := Bundle.open(root), green)
+    with open_input([recorded / "lock"]) as root:
+        verdict = analyze(bundle := Bundle.open(root), green)
         assert not any(verify_citation(bundle, each) for each in citations(verdict))
     schemas.validate("verdict", verdict)
     assert verdict["gate"]["at_fault"] == "servers"
     assert verdict["code_locations"][0]["function"].endswith("submitSendBatchLane")
     assert not verdict["deliveries"]["miscounts"], "its retries are no lost deliveries"
-    rows = (row for row in screen.verdict_rows(verdict) if row[0] != "compared")
-    screens.assert_snapshot("gate-lock", rows)
+    rows = (row for row in terminal_output.verdict_rows(verdict) if row[0] != "compared")
+    snapshots.assert_snapshot("gate-lock", rows)
 
 
 CAUSES: dict[str, tuple[str, list[Edit]]] = {
@@ -198,7 +198,7 @@ def seal(folder: Path) -> None:
 
 
 @pytest.mark.parametrize(("limit", "category"), [(1000, "healthy"), (400, "cold_start")])
-def test_a_current_gate_run_is_judged_by_its_p95(limit: int, category: str, folder: Path) -> None:
+def test_a_current_gate_run_is_analyzed_by_its_p95(limit: int, category: str, folder: Path) -> None:
     """Its server rebuilds presence routes, and its folder has files that we don't read."""
     nested = '"latency_gate": {"schema_version": "wukongim/chat-lifecycle-latency-gate/v3"},'
     family = versions.PRESENCE_RECOVERY.families[0]
@@ -217,7 +217,7 @@ def test_a_current_gate_run_is_judged_by_its_p95(limit: int, category: str, fold
     (folder / "report/w.json").write_text('{"schema":"wukongim/chat-lifecycle-worker-evidence/v3"}')
     (folder / "evidence/runner.json").write_text('{"$schema": "https://example.org/runner/v2"}')
     seal(folder)
-    verdict = judged(folder)
+    verdict = analyzed(folder)
     met = {row["signal"]: row["met"] for row in verdict["scenario"]["success_criteria"]}
     assert verdict["category"] == category
     assert (met["gate_hot_over_p95"], met["gate_sync_over_p95"]) == (limit == 1000, True)
@@ -231,7 +231,7 @@ def test_reports_v4_to_v12_are_known() -> None:
 
 def test_a_report_that_lost_a_limit_is_damaged(green: Bundle, tmp_path: Path) -> None:
     run = account(green, tmp_path, limits("hot_sendack", p999=1000))
-    assert run.flaws[gate_reader.FINAL] == "damaged"
+    assert run.file_problems[gate_reader.FINAL] == "damaged"
 
 
 def test_a_limit_inside_a_bucket_needs_the_gates_own_count(green: Bundle, tmp_path: Path) -> None:
@@ -272,9 +272,9 @@ def test_an_unusable_file_is_named_and_never_a_pass(
     name: str, damage: Callable[[Path], None], folder: Path
 ) -> None:
     damage(folder / name)
-    verdict = judged(folder)
+    verdict = analyzed(folder)
     assert verdict["category"] == "insufficient_evidence"
-    assert any(name in text for _, text in screen.verdict_rows(verdict))
+    assert any(name in text for _, text in terminal_output.verdict_rows(verdict))
 
 
 def test_the_zip_is_exported_without_tokens_and_data(
@@ -290,7 +290,7 @@ def test_the_zip_is_exported_without_tokens_and_data(
         # This method is refused for any file that is unpacked.
         packed.writestr("artifacts/data/node1/000001.log", "x", zipfile.ZIP_BZIP2)
     wktriage("export", tmp_path / "artifact.zip", "--out", tmp_path / "sent.tar.gz")
-    with gathered([tmp_path / "sent.tar.gz"]) as sent:
+    with open_input([tmp_path / "sent.tar.gz"]) as sent:
         texts = {file.name: file.read_text() for file in sent.rglob("*.*")}
     assert "refused" in texts["worker-1.log"]
     assert json.loads(texts["verdict.json"])["gate"]["outcome"] == "clean"
@@ -298,12 +298,12 @@ def test_the_zip_is_exported_without_tokens_and_data(
 
 
 def test_explain_reads_the_folder_like_classify(folder: Path, green: Bundle) -> None:
-    assert judge(green)["gate"]["criteria"] in " ".join(wktriage("explain", folder)[1].split())
+    assert analyze(green)["gate"]["criteria"] in " ".join(wktriage("explain", folder)[1].split())
 
 
 def test_two_runs_in_one_folder_are_refused(recorded: Path) -> None:
     with pytest.raises(UsageError, match="green/artifacts/, lock/artifacts/"):
-        judged(recorded)
+        analyzed(recorded)
 
 
 def test_of_a_gate_whose_nodes_never_started_the_logs_are_read(tmp_path: Path) -> None:
@@ -311,15 +311,17 @@ def test_of_a_gate_whose_nodes_never_started_the_logs_are_read(tmp_path: Path) -
     for name, text in files.items():
         (tmp_path / name).parent.mkdir()
         (tmp_path / name).write_text(text)
-    assert "already in use" in judged(tmp_path)["headline"]
+    assert "already in use" in analyzed(tmp_path)["headline"]
 
 
-def test_loose_scrapes_in_any_order_give_the_stages_of_the_run(folder: Path, green: Bundle) -> None:
-    with gathered(sorted(folder.glob("metrics/node-*"))) as root:
-        times = scrapes.of_pasted(bundle := Bundle.open(root))
-        screens.assert_snapshot("scrapes", screen.verdict_rows(judge(bundle)))
+def test_standalone_scrapes_in_any_order_give_the_stages_of_the_run(
+    folder: Path, green: Bundle
+) -> None:
+    with open_input(sorted(folder.glob("metrics/node-*"))) as root:
+        times = scrapes.from_standalone_files(bundle := Bundle.open(root))
+        snapshots.assert_snapshot("scrapes", terminal_output.verdict_rows(analyze(bundle)))
     assert (len(times.nodes), times.since_start) == (3, [])
-    in_run = judge(green)["signals"]["append_mean"]["value"]
+    in_run = analyze(green)["signals"]["append_mean"]["value"]
     assert times.stages["append"].mean == pytest.approx(in_run, rel=1e-4)
 
 
@@ -328,8 +330,8 @@ def test_scrapes_of_two_processes_are_not_subtracted(recorded: Path, tmp_path: P
     for run, when in (("green", "before"), ("lock", "after")):
         scrape = recorded / f"{run}/artifacts/metrics/node-1-{when}.prom"
         shutil.copy(scrape, tmp_path / f"metrics/{when}.prom")
-    with gathered([tmp_path]) as root:
-        assert scrapes.of_pasted(Bundle.open(root)).since_start == ["wk-node1"]
+    with open_input([tmp_path]) as root:
+        assert scrapes.from_standalone_files(Bundle.open(root)).since_start == ["wk-node1"]
 
 
 def commits(seconds: int, count: int, node: int | None = None) -> str:
@@ -359,11 +361,11 @@ def test_scrapes_are_paired_by_node_and_shared_series(
 ) -> None:
     for number, text in enumerate(texts):
         (tmp_path / f"{number}.prom").write_text(text)
-    with gathered([tmp_path]) as root:
-        times = scrapes.of_pasted(bundle := Bundle.open(root))
+    with open_input([tmp_path]) as root:
+        times = scrapes.from_standalone_files(bundle := Bundle.open(root))
         (timer,) = times.timers
         assert verify_citation(bundle, timer.citation) is None
-        shown = str(list(screen.verdict_rows(judge(bundle))))
+        shown = str(list(terminal_output.verdict_rows(analyze(bundle))))
     assert (sorted(timer.by_node.values()), times.unused) == (means, unused)
     assert all(name in shown for name in unused)
 
@@ -372,7 +374,7 @@ def test_a_workers_panic_is_shown_with_its_log_in_the_artifact(folder: Path) -> 
     shutil.copy(FIXTURES / "go/panic.log", folder / "logs/worker-2.log")
     edit(folder, ("evidence/process*", "worker-2\ttrue", "worker-2\tfalse"))
     edit(folder, ("local-step.json", '"clean"', '"insufficient_evidence"'))
-    verdict = judged(folder)
+    verdict = analyzed(folder)
     assert "main.go:4" in verdict["gate"]["fault"]
     assert "logs/worker-2.log" in str(verdict["next_experiment"]["action"])
 
@@ -388,7 +390,7 @@ def test_lost_messages_are_not_sent_to_look_for_waits(green: Bundle, tmp_path: P
 def test_a_reference_without_its_result_is_not_called_red(green: Bundle, tmp_path: Path) -> None:
     root = Path(shutil.copytree(green.root, tmp_path / "run"))
     cut_off(root / "gate/local-step.json")
-    assert "local-step.json" in judge(green, Bundle.open(root))["gate"]["changed"]
+    assert "local-step.json" in analyze(green, Bundle.open(root))["gate"]["changed"]
 
 
 def test_an_error_about_the_reference_says_so(green: Bundle, tmp_path: Path) -> None:

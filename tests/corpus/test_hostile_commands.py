@@ -69,7 +69,7 @@ def poisoned(value: Any, poison: Callable[[str], str]) -> Any:
 
 def instructions(bundle: Path, out: Path) -> list[str]:
     """Return all that screen, verdict, summary and page tell the reader to do or to run."""
-    screen = wktriage("classify", bundle, "--out", out)[1]
+    printed = wktriage("classify", bundle, "--out", out)[1]
     step = json.loads((out / "verdict.json").read_text())["next_experiment"]
     summary, page = ((out / name).read_text() for name in ("summary.md", "report.html"))
     on_page = re.findall(
@@ -77,8 +77,8 @@ def instructions(bundle: Path, out: Path) -> list[str]:
     )
     assert on_page
     return [
-        *re.findall(r"^(?:next|note|more) +(.*(?:\n +.*)*)", screen, re.MULTILINE),
-        *re.findall(r"\S*wktriage .*", screen, re.MULTILINE),
+        *re.findall(r"^(?:next|note|more) +(.*(?:\n +.*)*)", printed, re.MULTILINE),
+        *re.findall(r"\S*wktriage .*", printed, re.MULTILINE),
         *(step[key] or "" for key in ("action", "command", "experiment")),
         *re.findall(r"What to do now.*|go tool .*", summary),
         *(html.unescape(re.sub("<[^>]*>", "", text)) for text in on_page),

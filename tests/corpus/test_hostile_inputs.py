@@ -20,7 +20,7 @@ from wktriage.core.yaml_files import parse_evidence
 from wktriage.profiles import pprof
 from wktriage.report import write_all
 from wktriage.report.html import plots
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 SECONDS = 5.0
 """CPU seconds within which each of these is to be judged here: alone they take one or two."""
@@ -31,22 +31,22 @@ def bundle(tmp_path: Path) -> Path:
     return plants.make(tmp_path / "bundle")
 
 
-def judged(root: Path, out: Path) -> dict[str, Any]:
+def analyzed(root: Path, out: Path) -> dict[str, Any]:
     """Judge a bundle and write its page, all within SECONDS."""
     limit = Budget(SECONDS)
     opened = Bundle.open(root)
-    verdict = judge(opened)
+    verdict = analyze(opened)
     write_all(opened, verdict, out)
-    assert not limit.late("the test")
+    assert not limit.out_of_time("the test")
     return verdict
 
 
 @pytest.mark.parametrize("plant", plants.EVERY, ids=lambda plant: plant.__name__)
-def test_it_is_judged_in_seconds(
+def test_it_is_analyzed_in_seconds(
     plant: Callable[[Path], None], bundle: Path, tmp_path: Path
 ) -> None:
     plant(bundle)
-    verdict = judged(bundle, tmp_path / "out")
+    verdict = analyzed(bundle, tmp_path / "out")
     assert verdict["category"] == "insufficient_evidence"
 
 
@@ -65,13 +65,15 @@ def test_a_profile_that_names_endless_stacks_still_counts(bundle: Path) -> None:
     assert pprof.decode(plants.profile(field(2, field(1, b"\x01" * 4_000_000))), [pprof.CPU]) == {}
 
 
-def test_time_that_is_used_up_is_said_and_the_rest_is_judged(bundle: Path, tmp_path: Path) -> None:
+def test_time_that_is_used_up_is_reported_and_the_rest_is_analyzed(
+    bundle: Path, tmp_path: Path
+) -> None:
     now = [0.0]
     budget = Budget(10, 500, lambda: now[0])
     opened = Bundle.open(bundle, budget)
     assert len(status.samples(opened)) == 60
     now[0] = 11.0
-    verdict = judge(opened)
+    verdict = analyze(opened)
     statements = [text for text in verdict["inferred"] if "its limit of 10 s" in text]
     assert len(statements) == 1
     assert "is unknown" in statements[0]
@@ -80,7 +82,7 @@ def test_time_that_is_used_up_is_said_and_the_rest_is_judged(bundle: Path, tmp_p
     assert "its limit of 10\N{NO-BREAK SPACE}s" in (tmp_path / "out/report.html").read_text()
 
 
-def test_memory_that_is_used_up_is_said(bundle: Path) -> None:
+def test_memory_that_is_used_up_is_reported(bundle: Path) -> None:
     (bundle / "status.jsonl").write_text("".join(map(plants.row, range(20_000))))
     tracemalloc.start()
     opened = Bundle.open(bundle, Budget(60, 20))
@@ -89,7 +91,7 @@ def test_memory_that_is_used_up_is_said(bundle: Path) -> None:
     tracemalloc.stop()
     assert 1000 < read < 20_000
     assert most < 20_000_000
-    assert any("its limit of 20 MB" in text for text in judge(opened)["inferred"])
+    assert any("its limit of 20 MB" in text for text in analyze(opened)["inferred"])
 
 
 def test_what_is_read_twice_is_counted_once(bundle: Path) -> None:
@@ -126,7 +128,7 @@ def test_series_that_are_known_are_read_alike() -> None:
 
 def test_a_normal_bundle_leaves_nothing_unread(bundle: Path) -> None:
     opened = Bundle.open(bundle)
-    judge(opened)
+    analyze(opened)
     assert opened.budget.statements() == []
 
 

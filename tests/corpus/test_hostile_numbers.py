@@ -18,7 +18,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import container_stats, prom, status
 from wktriage.core import json_files
 from wktriage.diagnosis.verdict_files import decode, dump
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 NO_NUMBERS = ("1e999", "NaN", "1" * 400, '"5"')
 COUNTERS = (*status.COUNTERS, "active_users")
@@ -34,11 +34,11 @@ def with_status(root: Path, field: str, text: str, *, rows: slice = slice(None))
     file.write_text("".join(json.dumps(r).replace('"@"', text) + "\n" for r in parsed))
 
 
-def judged(root: Path) -> dict[str, Any]:
+def analyzed(root: Path) -> dict[str, Any]:
     """Return a verdict that was computed, dumped and whose citations hold."""
     manifest.reseal(root)
     opened = Bundle.open(root)
-    verdict = decode(json.loads(dump(judge(opened))), "it")
+    verdict = decode(json.loads(dump(analyze(opened))), "it")
     assert [w for c in citations(verdict) if (w := verify_citation(opened, c))] == []
     return dict(verdict)
 
@@ -62,7 +62,7 @@ def test_counters_that_are_none_are_never_healthy(tmp_path: Path) -> None:
     root = copied("baseline", tmp_path / "bundle")
     for field, text in zip(COUNTERS, NO_NUMBERS, strict=True):
         with_status(root, field, text)
-    verdict = judged(root)
+    verdict = analyzed(root)
     for name in ("send_errors", "recv_errors", "active_users_changes"):
         assert verdict["signals"][name]["value"] is None, name
     assert verdict["category"] == "insufficient_evidence"
@@ -71,7 +71,7 @@ def test_counters_that_are_none_are_never_healthy(tmp_path: Path) -> None:
 def test_one_bad_row_costs_itself_only(tmp_path: Path) -> None:
     root = copied("baseline", tmp_path / "bundle")
     with_status(root, "send_errors", "1e999", rows=slice(10, 11))
-    verdict = judged(root)
+    verdict = analyzed(root)
     assert verdict["category"] == "healthy"
     assert verdict["signals"]["status_unreadable_rows"]["value"] == 1
 
@@ -92,7 +92,7 @@ def test_a_family_with_a_value_that_is_not_finite_is_unknown(value: str) -> None
 def test_a_counter_that_is_none_is_never_healthy(field: str, text: str, tmp_path: Path) -> None:
     root = copied("baseline", tmp_path / "bundle")
     with_status(root, field, text)
-    verdict = judged(root)
+    verdict = analyzed(root)
     name = "send_errors" if field in status.COUNTERS else "active_users_changes"
     assert verdict["signals"][name]["value"] is None
     if field in status.COUNTERS:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from tests.corpus.test_findings import EXPLAINED
-from tests.support import incidents, screens
+from tests.support import incidents, snapshots
 from tests.support.citations import citations, verify_citation
 from tests.support.incidents import copied, in_full, mostly_in_full, recorded
 from tools.accuracy import code_score, score
@@ -23,7 +23,7 @@ from wktriage.diagnosis.text import LIKELY
 from wktriage.diagnosis.verdict_files import decode, dump
 from wktriage.incidents import library
 from wktriage.redaction import redact_tree
-from wktriage.report.text import screen
+from wktriage.report.text import terminal_output
 from wktriage.request import scenarios
 from wktriage.verdict.classification import verdict_of
 from wktriage.verdict.wording.templates import say
@@ -90,17 +90,19 @@ def test_verdict_is_right_cited_and_proposes_a_command(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
-def test_the_screen_is_short_and_the_one_that_was_read(name: str) -> None:
-    rows = screen.verdict_rows(incidents.verdict(name), run=name, report=f"wktriage open {name}")
-    assert len(screens.lines(row for row in rows if row[0] != TABLE)) <= screen.LINES
-    screens.assert_snapshot(name, rows)
+def test_the_output_is_short_and_matches_its_snapshot(name: str) -> None:
+    rows = terminal_output.verdict_rows(
+        incidents.verdict(name), run=name, report=f"wktriage open {name}"
+    )
+    assert len(snapshots.lines(row for row in rows if row[0] != TABLE)) <= terminal_output.LINES
+    snapshots.assert_snapshot(name, rows)
 
 
 def test_a_finding_that_the_headline_quotes_is_shown_once() -> None:
     verdict = incidents.verdict("users-250-for-20s")
     text = verdict["findings"][0]["text"]
     verdict["headline"] = say("healthy", no_leak_check=[], count=1, first=text)
-    assert sum(text in shown for _, shown in screen.verdict_rows(verdict)) == 1
+    assert sum(text in shown for _, shown in terminal_output.verdict_rows(verdict)) == 1
 
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))

@@ -19,7 +19,7 @@ from wktriage.bundle import client_events
 from wktriage.bundle.bundle import Bundle
 from wktriage.client.users import HistoryWriter
 from wktriage.core.yaml_files import read_mapping
-from wktriage.importers.archive import gathered
+from wktriage.importers.archive import open_input
 from wktriage.redaction.pseudonyms import Pseudonyms
 from wktriage.report import export
 from wktriage.verdict.wording import templates
@@ -42,7 +42,7 @@ def written(folder: Path, files: Mapping[str, str]) -> Path:
 def exported(given: Path) -> str:
     """Return the names and the contents of all files in an export, which include its reports."""
     archive = given.with_name("sent.tar.gz")
-    with gathered([given]) as root:
+    with open_input([given]) as root:
         export.write(Bundle.open(root), archive, b"key")
     with tarfile.open(archive) as packed:
         files = ((member.name, packed.extractfile(member)) for member in packed)

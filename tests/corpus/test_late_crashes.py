@@ -31,4 +31,4 @@ def test_a_node_that_dies_just_after_the_window_is_a_problem(
     verdict = verdict_of(bundle)
     assert (exit_code(verdict), verdict["nodes"]) == (PROBLEM, [event["name"]])
     assert verdict["hypothesis"]["id"] == hypothesis
-    assert validity.worst_flaw(verdict)
+    assert validity.why_invalid(verdict)

@@ -31,8 +31,8 @@ def test_the_clean_twin_survives_packing_and_reaches_the_replayed_run(
     (source / "references" / "clean-twin.json").write_text('{"passed": true}')
     manifest.reseal(source)
     packing.pack(source, incident(tmp_path / "incidents"))
-    told = DRIVER.identify(replay(tmp_path, monkeypatch), Site(tmp_path))
-    assert Path(told["references"]["clean-twin"]).read_text() == '{"passed": true}'
+    message = DRIVER.identify(replay(tmp_path, monkeypatch), Site(tmp_path))
+    assert Path(message["references"]["clean-twin"]).read_text() == '{"passed": true}'
 
 
 def test_request_names_the_recorded_baseline(project: Path) -> None:

@@ -40,7 +40,7 @@ def leave(folder: Path, run: str, scrape: str, log: str) -> None:
 @pytest.mark.parametrize("tool", [BENCH, LIFECYCLE])
 def test_what_a_load_tool_left_becomes_a_bundle(tool: tuple[str, str, str], tmp_path: Path) -> None:
     leave(tmp_path / "left", *tool)
-    made = conversion.left(tmp_path / "left", tmp_path / "runs")
+    made = conversion.from_load_tool(tmp_path / "left", tmp_path / "runs")
     assert made is not None
     bundle = Bundle.open(made)
     assert bundle.nodes == ("wk-node1", "wk-node2", "wk-node3")
@@ -55,25 +55,25 @@ def test_what_a_load_tool_left_becomes_a_bundle(tool: tuple[str, str, str], tmp_
 @pytest.mark.parametrize(
     ("tool", "category"), [("real-qps", "local_capacity"), ("lifecycle", "cold_start")]
 )
-def test_a_recorded_run_is_judged(tool: str, category: str, tmp_path: Path) -> None:
+def test_a_recorded_run_is_analyzed(tool: str, category: str, tmp_path: Path) -> None:
     """The real-qps script on a full machine, and the lifecycle script, whose clients left."""
     with tarfile.open(FIXTURES / f"load-tools/{tool}.tar.xz") as recorded:
         recorded.extractall(tmp_path)
-    made = conversion.left(tmp_path, tmp_path / "runs")
+    made = conversion.from_load_tool(tmp_path, tmp_path / "runs")
     assert made is not None
     assert verdict_of(made)["category"] == category
 
 
 def test_several_runs_or_half_a_one_are_refused(tmp_path: Path) -> None:
-    assert conversion.left(tmp_path, tmp_path) is None
+    assert conversion.from_load_tool(tmp_path, tmp_path) is None
     leave(tmp_path, "a/", *BENCH[1:])
     leave(tmp_path, "b/", *BENCH[1:])
     with pytest.raises(UsageError, match="a/, b/"):
-        conversion.left(tmp_path, tmp_path)
+        conversion.from_load_tool(tmp_path, tmp_path)
     for file in tmp_path.glob("a/metrics/*/*-before.prom"):
         file.write_text("")
     with pytest.raises(UsageError, match="before"):
-        conversion.left(tmp_path / "a", tmp_path)
+        conversion.from_load_tool(tmp_path / "a", tmp_path)
 
 
 @pytest.mark.parametrize(("tool", "name"), [(BENCH, "5012"), (LIFECYCLE, "wk-node2")])
@@ -83,7 +83,7 @@ def test_a_node_that_never_answered_is_named(
     leave(tmp_path / "left", *tool)
     for scrape in tmp_path.rglob("*2-*.prom"):
         scrape.write_text("")
-    bundle = conversion.left(tmp_path / "left", tmp_path / "runs")
+    bundle = conversion.from_load_tool(tmp_path / "left", tmp_path / "runs")
     assert bundle is not None
     (node,) = verdict_of(bundle)["nodes"]
     assert name in node
@@ -97,7 +97,7 @@ def sweep(tmp_path: Path) -> Path:
     return tmp_path / "sweep"
 
 
-def judged(folder: Path) -> Verdict:
+def analyzed(folder: Path) -> Verdict:
     bundle = load_tools.bundle_of(folder, folder.parent / "runs", print)
     assert bundle is not None
     return verdict_of(bundle)
@@ -112,10 +112,10 @@ def missed(verdict: Verdict) -> set[str]:
     return {c["signal"] for c in verdict["scenario"]["success_criteria"] if c["met"] is False}
 
 
-def test_of_several_rates_the_lowest_that_failed_is_judged_with_its_own_scrapes(
+def test_of_several_rates_the_lowest_that_failed_is_analyzed_with_its_own_scrapes(
     sweep: Path,
 ) -> None:
-    failing, passing = judged(sweep), judged(sweep / "reports/000050-qps")
+    failing, passing = analyzed(sweep), analyzed(sweep / "reports/000050-qps")
     assert [v["signals"]["offered_rate"]["value"] for v in (failing, passing)] == [500, 50]
     assert (failing["category"], passing["category"]) == ("local_capacity", "healthy")
     assert missed(failing) == {"client_unsent_ratio", "client_latency_p99"}
@@ -126,7 +126,7 @@ def test_a_report_that_passed_without_limits_fails_by_what_was_never_sent(sweep:
     report = json.loads((folder / "report.json").read_text())
     del report["scenario"]["limits"]
     (folder / "report.json").write_text(json.dumps(report | {"status": "passed"}))
-    verdict = judged(folder)
+    verdict = analyzed(folder)
     assert "client_unsent_ratio" in missed(verdict)
     assert verdict["category"] == "server_hot_path"
     assert verdict["confidence"] < 0.5, "nothing shows that the worker had CPU left"
@@ -136,14 +136,14 @@ def test_a_report_that_passed_without_limits_fails_by_what_was_never_sent(sweep:
 def test_a_rate_without_a_report_or_that_wkbench_failed_is_no_all_clear(sweep: Path) -> None:
     (sweep / "reports/000500-qps/report.json").unlink()
     with pytest.raises(UsageError, match="500"):
-        judged(sweep)
+        analyzed(sweep)
     file = sweep / "reports/000050-qps/report.json"
     file.write_text(json.dumps(json.loads(file.read_text()) | {"status": "failed"}))
-    assert judged(sweep)["category"] == "insufficient_evidence"
+    assert analyzed(sweep)["category"] == "insufficient_evidence"
 
 
 def test_a_report_alone_is_no_all_clear_for_the_servers(sweep: Path) -> None:
-    verdict = judged(alone(sweep, "000050"))
+    verdict = analyzed(alone(sweep, "000050"))
     assert (missed(verdict), verdict["category"]) == (set(), "insufficient_evidence")
 
 
@@ -160,4 +160,4 @@ def test_a_damaged_report_is_one_error(damage: dict[str, object], sweep: Path) -
     file = alone(sweep, "000050") / "report.json"
     file.write_text(json.dumps(json.loads(file.read_text()) | damage))
     with pytest.raises(UsageError, match=r"report\.json"):
-        judged(file.parent)
+        analyzed(file.parent)

@@ -21,9 +21,9 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.report import rendering
 from wktriage.report.html import evidence, node_timeline, page, plots
 from wktriage.report.html.cited_lines import CitedLines
-from wktriage.report.text import screen
+from wktriage.report.text import terminal_output
 from wktriage.run.baseline import reference
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 
 @pytest.fixture(scope="module")
@@ -33,12 +33,12 @@ def p01() -> Path:
 
 @pytest.fixture(scope="module")
 def verdict(p01: Path) -> Verdict:
-    return judge(Bundle.open(p01))
+    return analyze(Bundle.open(p01))
 
 
 def rendered(bundle: Path) -> str:
     opened = Bundle.open(bundle)
-    return page.render(opened, judge(opened))
+    return page.render(opened, analyze(opened))
 
 
 @pytest.fixture(scope="module")
@@ -72,7 +72,7 @@ def test_page_is_one_file_that_allows_only_its_own_script_and_style(shown: str) 
     )
 
 
-def test_first_screen_names_class_node_time_and_step(shown: str) -> None:
+def test_the_summary_names_class_node_time_and_step(shown: str) -> None:
     head = shown.partition("<nav")[0]
     for word in ("send path", "wk-node2", "06:06:27", "<code>wktriage triage"):
         assert word in head
@@ -100,7 +100,7 @@ def test_hostile_evidence_stays_text(p01: Path, tmp_path: Path) -> None:
     assert len([tag for tag, _ in Elements(text).found if tag == "script"]) == 2
 
 
-def test_replay_is_said_before_everything_else(p01: Path, verdict: Verdict) -> None:
+def test_replay_is_reported_before_everything_else(p01: Path, verdict: Verdict) -> None:
     text = page.render(Bundle.open(p01), {**verdict, "replay_of": "<b>paused-node"})
     assert text.index("<strong>REPLAY</strong>") < text.index("<h1")
     assert "&lt;b&gt;paused-node" in text
@@ -227,9 +227,12 @@ def test_a_rate_that_is_short_from_the_start_is_not_dated_by_a_later_error(in_co
 
 
 def test_the_page_has_the_next_step_of_the_terminal(in_code: str) -> None:
-    rows = dict(screen.verdict_rows(incidents.verdict("mutex")))
+    rows = dict(terminal_output.verdict_rows(incidents.verdict("mutex")))
     top = in_code.partition("<nav")[0]
-    assert re.findall("<pre.*?</pre>", top)[0].count(rendering.words(rows[screen.COMMAND])) == 1
+    assert (
+        re.findall("<pre.*?</pre>", top)[0].count(rendering.words(rows[terminal_output.COMMAND]))
+        == 1
+    )
     assert 'class="stop"' not in top
 
 

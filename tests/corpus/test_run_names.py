@@ -61,17 +61,17 @@ def test_the_control_of_an_experiment_may_be_an_archive(runs: Path) -> None:
 
 def test_open_writes_only_into_ones_own_runs(runs: Path) -> None:
     assert wktriage("open")[1].strip() == str(runs / RUN / "report.html")
-    foreign = copied(INCIDENT, runs.parent / "foreign")
-    page = Path(wktriage("open", foreign)[1].strip())
+    untrusted = copied(INCIDENT, runs.parent / "foreign")
+    page = Path(wktriage("open", untrusted)[1].strip())
     assert page.is_file()
-    assert not (foreign / "report.html").exists()
+    assert not (untrusted / "report.html").exists()
 
 
 @pytest.mark.parametrize("place", ["foreign", "runs/foreign"])
 def test_open_only_shows_a_page_that_was_written_here(runs: Path, place: str) -> None:
-    foreign = copied(INCIDENT, runs.parent / place)
-    (foreign / "report.html").write_text("<script>planted</script>")
-    assert "planted" not in Path(wktriage("open", foreign)[1].strip()).read_text()
+    untrusted = copied(INCIDENT, runs.parent / place)
+    (untrusted / "report.html").write_text("<script>planted</script>")
+    assert "planted" not in Path(wktriage("open", untrusted)[1].strip()).read_text()
 
 
 def test_open_keeps_ones_own_page(runs: Path) -> None:

@@ -17,14 +17,14 @@ INCIDENTS = Path(__file__).resolve().parents[2] / "incidents" / "shared"
 
 def result(
     label: str,
-    said: str,
+    output: str,
     confidence: float = 0.9,
     nodes: tuple[str, ...] = (),
     named: tuple[str, ...] = (),
     also: tuple[str, ...] = (),
 ) -> score.Result:
-    case = score.Case(f"{label}-{said}-{confidence}", Path(), label, also, nodes)
-    return score.Result(case, said, confidence, named)
+    case = score.Case(f"{label}-{output}-{confidence}", Path(), label, also, nodes)
+    return score.Result(case, output, confidence, named)
 
 
 def test_figures_count_what_they_say() -> None:
@@ -65,8 +65,8 @@ def test_intervals_hold_their_value_and_repeat() -> None:
     # Reference value of the Wilson interval for 9 of 10.
     assert (interval.low, interval.high) == pytest.approx((0.5958, 0.9821), abs=1e-4)
     assert score.wilson(0, 0).value is None
-    said = [(0.8, True)] * 8 + [(0.8, False)] * 2
-    assert score.bootstrap(said, score.brier) == score.bootstrap(said, score.brier)
+    output = [(0.8, True)] * 8 + [(0.8, False)] * 2
+    assert score.bootstrap(output, score.brier) == score.bootstrap(output, score.brier)
 
 
 def test_labels_that_do_not_fit_are_one_clear_error(tmp_path: Path) -> None:
@@ -103,7 +103,7 @@ def test_explain_lists_the_causes_that_hold_and_others_when_asked() -> None:
         wktriage("explain", bundle, "--cause", "pausd")
 
 
-def test_an_archive_is_judged_like_its_directory(tmp_path: Path) -> None:
+def test_an_archive_is_analyzed_like_its_directory(tmp_path: Path) -> None:
     archive = tmp_path / "b01.tar.xz"
     shutil.copy(INCIDENTS / "b01.tar.xz", archive)
     code, text = wktriage("classify", archive, "--json")

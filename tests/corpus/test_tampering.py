@@ -15,7 +15,7 @@ from wktriage.cli import main
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict_files import write
 from wktriage.report import write_all
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 
 @pytest.fixture
@@ -25,13 +25,15 @@ def bundle(tmp_path: Path) -> Path:
 
 # Nothing cites git.txt, and the manifest does not list the last one.
 @pytest.mark.parametrize("file", [in_full("window.json"), "git.txt", "metrics/node9.prom"])
-def test_it_is_said_on_screen_in_summary_and_page(file: str, bundle: Path, tmp_path: Path) -> None:
+def test_it_is_reported_in_the_terminal_in_summary_and_page(
+    file: str, bundle: Path, tmp_path: Path
+) -> None:
     before = incidents.verdict("lostmaj")
     assert before["mismatches"] == []
     with (bundle / file).open("a") as out:
         out.write("\n")
     opened = Bundle.open(bundle)
-    verdict = judge(opened)
+    verdict = analyze(opened)
     (text,) = verdict["mismatches"]
     assert file in text
     assert verdict["confidence"] < before["confidence"]
@@ -40,8 +42,8 @@ def test_it_is_said_on_screen_in_summary_and_page(file: str, bundle: Path, tmp_p
         page = (tmp_path / "out" / name).read_text()
         assert "This bundle does not match its manifest" in page
         assert opened.sha256("manifest.json")[:16] in page
-    _, screen = wktriage("classify", bundle)
-    assert "TAMPERED" in screen
+    _, printed = wktriage("classify", bundle)
+    assert "TAMPERED" in printed
     code, checked = wktriage("runs", "verify", bundle)
     assert code == 3
     assert text in checked
@@ -58,12 +60,12 @@ def test_added_evidence_is_not_used(bundle: Path) -> None:
 @pytest.mark.parametrize("files", [[], None, ["x"], [{"path": 5}]])
 def test_a_manifest_that_lists_nothing_covers_nothing(files: Any, bundle: Path) -> None:
     (bundle / "manifest.json").write_text(json.dumps({"collectors": [], "files": files}))
-    verdict = judge(Bundle.open(bundle))
+    verdict = analyze(Bundle.open(bundle))
     assert len(verdict["mismatches"]) == 1
 
 
 def test_an_edited_verdict_is_found_out(bundle: Path) -> None:
-    verdict = judge(Bundle.open(bundle))
+    verdict = analyze(Bundle.open(bundle))
     write(bundle, verdict)
     assert wktriage("runs", "verify", bundle)[0] == 0
     write(bundle, {**verdict, "category": "healthy"})
@@ -98,7 +100,7 @@ def test_a_damaged_verdict_is_refused_in_words(how: dict[str, Any], bundle: Path
 
 def test_the_manifests_hash_identifies_the_bundle_everywhere(bundle: Path, tmp_path: Path) -> None:
     opened = Bundle.open(bundle)
-    verdict = judge(opened)
+    verdict = analyze(opened)
     digest = opened.sha256("manifest.json")
     assert verdict["manifest_sha256"] == digest
     write_all(opened, verdict, tmp_path / "out")
@@ -116,7 +118,7 @@ def test_an_error_that_nobody_foresaw_is_one_line(
     def broken(*_: Any) -> None:
         raise KeyError("boom")
 
-    monkeypatch.setattr("wktriage.cli.commands.classify.judge", broken)
+    monkeypatch.setattr("wktriage.cli.commands.classify.analyze", broken)
     monkeypatch.setattr("sys.argv", ["wktriage", "classify", str(bundle)])
     monkeypatch.delenv("WKTRIAGE_DEBUG", raising=False)
     with pytest.raises(SystemExit) as ended:

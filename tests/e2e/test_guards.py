@@ -29,9 +29,9 @@ def triage(tmp_path: Path, project: str = PROJECT, **env: str) -> str:
 
 
 def test_no_docker(tmp_path: Path) -> None:
-    said = triage(tmp_path, DOCKER_HOST=f"unix://{tmp_path}/none.sock")
-    assert re.search(r"start Docker Desktop|no docker command", said)
-    assert "inventory/replay" in said
+    output = triage(tmp_path, DOCKER_HOST=f"unix://{tmp_path}/none.sock")
+    assert re.search(r"start Docker Desktop|no docker command", output)
+    assert "inventory/replay" in output
 
 
 @pytest.mark.docker
@@ -52,10 +52,10 @@ def test_a_busy_stack_says_who_holds_it(tmp_path: Path) -> None:
     try:
         # Not in tmp_path: newer releases of Ansible make a socket there, whose path must be short.
         with tempfile.TemporaryDirectory() as elsewhere:
-            said = triage(tmp_path, project, TMPDIR=elsewhere)
+            output = triage(tmp_path, project, TMPDIR=elsewhere)
     finally:
         held.unlink()
-    assert "in use by anna@laptop, run hers, since 12:03" in " ".join(said.split())
+    assert "in use by anna@laptop, run hers, since 12:03" in " ".join(output.split())
 
 
 @pytest.mark.docker

@@ -69,11 +69,11 @@ def bench(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Bench]:
 
 def test_a_check_tells_all_that_is_wrong_at_once(bench: Bench) -> None:
     places = {"data_root": "/srv/data", "host_dir": "/srv/files", "wk_address": "node.invalid"}
-    code, said = bench.say("check", bench.inventory(**places))
+    code, output = bench.say("check", bench.inventory(**places))
     assert code != 0
-    wrong = said[said.index("msg:") :].splitlines()
+    wrong = output[output.index("msg:") :].splitlines()
     for what in ("node.invalid", "benchmark host", "data_root: /srv is not"):
-        assert len([line for line in wrong if what in line]) == 1, said
+        assert len([line for line in wrong if what in line]) == 1, output
 
 
 @pytest.mark.full
@@ -90,17 +90,17 @@ def test_a_full_disk_ends_the_run_and_purge_removes_what_was_copied(
     options = f"size=1g,nr_inodes=12,uid={sshhosts.BENCH_ID}"
     mount = f"mkdir -p {files}; mount -t tmpfs -o {options} tmpfs {files}"
     bench.inside("bench-node2", f"{mount}; chown {sshhosts.BENCH_ID} {files}/..")
-    code, said = bench.say("triage", inventory, *binaries)
-    assert code == 6, said
-    assert "bench-node2: " in said
-    assert "No space left on device" in said
-    assert "Monitor the measurement" not in said
+    code, output = bench.say("triage", inventory, *binaries)
+    assert code == 6, output
+    assert "bench-node2: " in output
+    assert "No space left on device" in output
+    assert "Monitor the measurement" not in output
     home = bench.hosts["bench-node1"].folder / "home" / sshhosts.BENCH_USER / "wktriage"
     assert [path.name for path in (home / "files/.processes").iterdir()] == [".binaries"]
     (home / "data/node1/data").write_text("x" * 200_000)
     (home / "files/precious").touch()
-    code, said = bench.say("teardown", inventory, "--purge", "--yes")
-    assert code == 0, said
+    code, output = bench.say("teardown", inventory, "--purge", "--yes")
+    assert code == 0, output
     # The locks of both stacks go when the command has ended, each by its own process.
     until(lambda: not list(home.glob("*.lock")))
     assert sorted(path.name for path in home.rglob("*") if path.is_file()) == [
@@ -123,8 +123,8 @@ def test_a_node_that_keeps_exiting_ends_the_run_on_all_hosts(bench: Bench, tmp_p
     }
     inventory = bench.inventory(wk_benchmark_host=True, **places)
     # Longer than the test may take: no host may sit this out.
-    code, said = bench.say("triage", inventory, *binaries, "-eworkload_ready_seconds=3600")
-    assert code == 5, said
+    code, output = bench.say("triage", inventory, *binaries, "-eworkload_ready_seconds=3600")
+    assert code == 5, output
     (bundle,) = (file.parent for file in tmp_path.glob("runs/2*/verdict.json"))
     verdict = json.loads((bundle / "verdict.json").read_text())
     assert verdict["nodes"] == ["wk-node3"]

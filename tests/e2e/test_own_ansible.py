@@ -146,8 +146,8 @@ def test_a_local_module_only_gets_its_own_process_if_its_task_needs_one(
     tmp_path: Path, user: dict[str, str]
 ) -> None:
     # This docker fails with its caller's command line, variable and directory, and a template.
-    said = "$(ps -o args= -p $PPID) [$OWN] [$(pwd -P)] {{ 6 * 7 }}"
-    (tmp_path / "docker").write_text(f'#!/bin/sh\necho "{said}"; exit 1\n')
+    output = "$(ps -o args= -p $PPID) [$OWN] [$(pwd -P)] {{ 6 * 7 }}"
+    (tmp_path / "docker").write_text(f'#!/bin/sh\necho "{output}"; exit 1\n')
     (tmp_path / "docker").chmod(0o755)
     (tmp_path / "python").write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n')
     (tmp_path / "python").chmod(0o755)

@@ -107,7 +107,7 @@ def url(runs: dict[str, Bundle], tmp_path_factory: pytest.TempPathFactory) -> It
             run.terminate()
 
 
-def test_bad_window_beside_a_good_one_is_judged_like_the_run(
+def test_bad_window_next_to_a_good_one_is_analyzed_like_the_run(
     runs: dict[str, Bundle], url: str, tmp_path: Path
 ) -> None:
     good, bad = runs[GOOD].window, runs[BAD].window
@@ -154,7 +154,7 @@ def test_several_clusters_are_refused_and_listed(url: str, tmp_path: Path) -> No
         ("dead", "send_path", ("wk-node1", "wk-node2")),
     ],
 )
-def test_the_selected_cluster_is_judged_with_its_missing_nodes(
+def test_the_selected_cluster_is_analyzed_with_its_missing_nodes(
     url: str, tmp_path: Path, job: str, category: str, named: tuple[str, ...]
 ) -> None:
     verdict = classify(url, tmp_path, "--selector", f'job="{job}"')

@@ -109,8 +109,8 @@ def start(tmp_path: Path) -> Iterator[Starter]:
             begin_at = time.time() - at + begins / 1e9
             _command("begin", "--pidfile", str(pidfile), "--start-at", repr(begin_at))
             stack.callback(_command, "stop", "--pidfile", str(pidfile))
-            said = json.loads(pidfile.read_text())
-            return Replay(said["ports"], said["shift_ms"], pidfile)
+            output = json.loads(pidfile.read_text())
+            return Replay(output["ports"], output["shift_ms"], pidfile)
 
         yield begin
 
@@ -171,22 +171,22 @@ def test_what_cannot_be_served_is_refused_and_stop_stops_its_own_only(
     start: Starter, tmp_path: Path
 ) -> None:
     replay = start(20)
-    for arguments, said in (
+    for arguments, output in (
         ([f"--listen=wk-sim=127.0.0.1:{replay.ports['wk-sim']}"], "cannot listen on 127.0.0.1"),
         (["--listen=wk-sim=127.0.0.1:0", "--pidfile", str(replay.pidfile)], "running already"),
         (["--listen=wk-node7=127.0.0.1:0"], "not recorded: wk-node7"),
     ):
         done = _run(*SERVE, *arguments)
         assert done.returncode == 2
-        assert said in done.stderr
+        assert output in done.stderr
     assert _command("stop", "--pidfile", str(replay.pidfile)) == "stopped\n"
     assert not replay.pidfile.exists()
     with pytest.raises(urllib.error.URLError, match="refused"):
         replay.get("wk-sim", "/status")
     with subprocess.Popen([sys.executable, "-c", "import time; time.sleep(60)"]) as sleeper:
-        foreign = tmp_path / "foreign.pid"
-        foreign.write_text(json.dumps({"pid": sleeper.pid}))
-        assert _command("stop", "--pidfile", str(foreign)) == "not running\n"
+        unowned = tmp_path / "foreign.pid"
+        unowned.write_text(json.dumps({"pid": sleeper.pid}))
+        assert _command("stop", "--pidfile", str(unowned)) == "not running\n"
         assert sleeper.poll() is None
         sleeper.kill()
 

@@ -41,9 +41,12 @@ def test_a_setting_is_found_guilty_by_taking_it_away(tmp_path: Path) -> None:
     (experiment,) = case.experiments
     assert experiment.registration.variable.before == "400ms"
     assert len(case.document.series("experiment/1").runs) == 4
-    assert experiment.judged is not None
-    assert (experiment.outcome, experiment.judged.more_pairs) == ("inconclusive", 2)
-    assert (experiment.judged.held.control, experiment.judged.held.treatment) == ((0, 0), (1, 1))
+    assert experiment.final_evaluation is not None
+    assert (experiment.outcome, experiment.final_evaluation.more_pairs) == ("inconclusive", 2)
+    assert (
+        experiment.final_evaluation.held.control,
+        experiment.final_evaluation.held.treatment,
+    ) == ((0, 0), (1, 1))
     assert "400ms -&gt; not set" in (tmp_path / "cases" / name / "case.html").read_text()
     control = first.bundle.path
 

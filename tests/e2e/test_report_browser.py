@@ -12,7 +12,7 @@ from tests.support.incidents import in_full, recorded
 
 from wktriage import report
 from wktriage.bundle.bundle import Bundle
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 ROOT = Path(__file__).resolve().parents[2]
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
@@ -61,7 +61,7 @@ pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no chromium on this ma
 def page(tmp_path_factory: pytest.TempPathFactory) -> Path:
     out = tmp_path_factory.mktemp("page")
     bundle = Bundle.open(recorded("hotpath"))
-    verdict = judge(bundle)
+    verdict = analyze(bundle)
     # Those after the third are folded on the screen, and not on paper.
     verdict["reasons"] = (verdict["reasons"] * 4)[:4]
     report.write_all(bundle, verdict, out, reference=Bundle.open(recorded("baseline")))
@@ -80,13 +80,13 @@ def dump(document: Path, profile: Path, *more: str) -> subprocess.CompletedProce
     )
 
 
-def said(done: subprocess.CompletedProcess[str]) -> list[str]:
+def output_lines(done: subprocess.CompletedProcess[str]) -> list[str]:
     return [x for x in done.stderr.splitlines() if "CONSOLE" in x or "Refused" in x]
 
 
 def test_page_draws_under_its_own_policy(page: Path, tmp_path: Path) -> None:
     done = dump(page, tmp_path, "--window-size=1280,800")
-    assert said(done) == []
+    assert output_lines(done) == []
     assert done.stdout.count("<canvas") == 9
     assert done.stdout.count('class="frame"') > 50
 
@@ -103,7 +103,7 @@ def test_page_asks_for_nothing_fits_and_is_accessible(
     probed.write_text(text.replace("</body>", scripts + "</body>"))
     more = ["--blink-settings=preferredColorScheme=0"] if scheme == "dark" else []
     done = dump(probed, tmp_path / "profile", f"--window-size={size}", *more)
-    assert said(done) == []
+    assert output_lines(done) == []
     found = re.search(r'data-probe="([^"]*)"', done.stdout)
     assert found is not None
     dark = str(scheme == "dark").lower()

@@ -56,29 +56,29 @@ def code_of(repository: Path, ref: str, command: str = PLAY) -> Code:
 
 
 class TestBuild:
-    def test_the_command_is_told_what_to_make_and_the_checkout_stays(
+    def test_the_command_is_given_what_to_make_and_the_checkout_stays(
         self, repository: Path
     ) -> None:
         code = code_of(repository, "old", f"{PLAY}; env | grep WK_BUILD; pwd; touch here")
         (repository / "incident.txt").write_text("changed by hand")
         build = builds.build(code, REPLAY)
-        told = dict(
+        message = dict(
             line.split("=", 1) for line in build.output.decode().splitlines() if "WK_" in line
         )
-        assert told["WK_BUILD_REF"] == "old"
-        assert told["WK_BUILD_COMMIT"] == git(repository, "rev-parse", "old")
-        assert told["WK_BUILD_IMAGE"] == code.image
-        assert build.output.decode().splitlines()[-1] == told["WK_BUILD_WORKTREE"]
+        assert message["WK_BUILD_REF"] == "old"
+        assert message["WK_BUILD_COMMIT"] == git(repository, "rev-parse", "old")
+        assert message["WK_BUILD_IMAGE"] == code.image
+        assert build.output.decode().splitlines()[-1] == message["WK_BUILD_WORKTREE"]
         assert (Path(code.directory) / PLAYED).read_text() == "slow-disk"
-        assert not Path(told["WK_BUILD_WORKTREE"]).exists()
+        assert not Path(message["WK_BUILD_WORKTREE"]).exists()
         assert git(repository, "worktree", "list").count("\n") == 0
         assert git(repository, "status", "--short") == "M incident.txt"
 
     def test_what_was_built_is_not_built_again(self, repository: Path, tmp_path: Path) -> None:
         code = code_of(repository, "old", f"{PLAY}; echo once >> {tmp_path}/count")
-        said: list[str] = []
-        first, second = (builds.build(code, REPLAY, said.append) for _ in range(2))
-        assert len(said) == 2  # that it begins, and how long it took
+        output: list[str] = []
+        first, second = (builds.build(code, REPLAY, output.append) for _ in range(2))
+        assert len(output) == 2  # that it begins, and how long it took
         assert (tmp_path / "count").read_text() == "once\n"
         assert first.output == second.output
 

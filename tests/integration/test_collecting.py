@@ -149,7 +149,7 @@ def test_what_failed_names_the_hosts_and_their_reasons() -> None:
 @pytest.mark.parametrize(
     "stderr", ["", "Shared connection to 10.0.0.4 closed.\r\n", "Connection to h closed.\r\n"]
 )
-def test_what_a_host_said_is_not_hidden_by_the_end_of_its_connection(
+def test_what_a_host_printed_is_not_hidden_by_the_end_of_its_connection(
     stderr: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     action = object.__new__(wk_collector.ActionModule)

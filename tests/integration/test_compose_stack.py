@@ -291,7 +291,7 @@ def test_a_stale_stack_is_replaced_and_only_its_simulator_killed(docker: FakeDoc
     assert docker.ran("compose", "down")
 
 
-def test_foreign_containers_of_that_name_are_left_alone(docker: FakeDocker) -> None:
+def test_unowned_containers_of_that_name_are_left_alone(docker: FakeDocker) -> None:
     docker.add("wk-sim", ours=False)
     with pytest.raises(wk_docker.DockerError, match="--stack-project"):
         stack(docker).create()
@@ -362,7 +362,7 @@ def test_what_a_remote_host_cannot_do_is_refused(
         remote(docker, **given)
 
 
-def test_a_v2_checkout_is_told_what_still_works(tmp_path: Path) -> None:
+def test_a_v2_checkout_learns_what_still_works(tmp_path: Path) -> None:
     (tmp_path / "pkg" / "wkdb").mkdir(parents=True)
     with pytest.raises(UsageError, match="wktriage classify"):
         asks(tmp_path)

@@ -72,9 +72,11 @@ def test_a_current_binary_runs_and_is_named_without_the_checkout(
     checkout: Path, tmp_path: Path, binaries: dict[str, str]
 ) -> None:
     commit(checkout, "second", README_md="words", a_test_go="a test")
-    said = str(DRIVER.describe_code(ask(tmp_path, here(), **variables(stack_build_command=BUILD))))
-    assert binaries["wukongim_binary"] in said
-    assert str(checkout) not in said
+    output = str(
+        DRIVER.describe_code(ask(tmp_path, here(), **variables(stack_build_command=BUILD)))
+    )
+    assert binaries["wukongim_binary"] in output
+    assert str(checkout) not in output
 
 
 @pytest.mark.usefixtures("checkout")

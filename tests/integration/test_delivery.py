@@ -159,8 +159,8 @@ def run(tmp_path: Path, collected: Path) -> Run:
 
 
 @pytest.fixture
-def unjudged(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(recovery, "_judge", lambda _bundle: None)
+def unanalyzed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(recovery, "_analyze", lambda _bundle: None)
 
 
 DAMAGED = [

@@ -31,7 +31,9 @@ def listening() -> Iterator[int]:
         yield server.getsockname()[1]
 
 
-def test_a_name_that_means_nothing_is_told_and_a_closed_port_is_an_answer(listening: int) -> None:
+def test_a_name_that_means_nothing_is_reported_and_a_closed_port_is_an_answer(
+    listening: int,
+) -> None:
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
         closed = free.getsockname()[1]
@@ -46,10 +48,10 @@ def test_disk_of_a_directory_that_is_not_there_yet(tmp_path: Path) -> None:
     assert module("wk_host_probe").filesystem("/proc") == "proc"
 
 
-@pytest.mark.parametrize(("status", "said"), [(200, None), (503, '{"ready":false}')])
-def test_readiness_is_what_the_node_says(status: int, said: str | None) -> None:
+@pytest.mark.parametrize(("status", "output"), [(200, None), (503, '{"ready":false}')])
+def test_readiness_is_what_the_node_says(status: int, output: str | None) -> None:
     with serving({"/readyz": (status, b'{"ready":false}')}) as node:
-        assert module("wk_members").why_not_ready(node.url) == said
+        assert module("wk_members").why_not_ready(node.url) == output
     assert "refused" in module("wk_members").why_not_ready(node.url)
 
 
@@ -107,7 +109,7 @@ def test_a_taken_port_names_its_process(listening: int) -> None:
         assert who.startswith("pid ")
 
 
-def test_a_data_root_of_somebody_else_is_told(tmp_path: Path) -> None:
+def test_a_data_root_of_somebody_else_is_reported(tmp_path: Path) -> None:
     probe = module("wk_host_probe")
     (tmp_path / "precious").touch()
     assert "mode=clean will not empty it" in probe.data_root_problem(str(tmp_path), True)

@@ -67,7 +67,9 @@ def test_a_cycle_on_several_targets_ends_with_all_of_them_released(
 
 
 @pytest.mark.parametrize("kind", get_args(LoadKind))
-def test_hogs_end_when_they_are_told_to(kind: str, nodes: tuple[Node, ...], tmp_path: Path) -> None:
+def test_hogs_end_when_they_are_asked_to(
+    kind: str, nodes: tuple[Node, ...], tmp_path: Path
+) -> None:
     actions = Containers(str(tmp_path))
     assert actions.perform({"do": "hogged"}, []) == [
         "0 of 0 processes that load the host are alive"

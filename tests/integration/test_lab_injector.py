@@ -43,7 +43,7 @@ def test_fault_is_injected_once_the_load_runs_and_healed_when_the_run_ends(
 
 
 @pytest.mark.parametrize("ends", [False, True])
-def test_a_fault_that_did_not_take_hold_is_said_and_healed(
+def test_a_fault_that_did_not_take_hold_is_reported_and_healed(
     path: Path, monkeypatch: pytest.MonkeyPatch, ends: bool
 ) -> None:
     answers = iter([("running", "1")] * (2 if ends else 1000))

@@ -131,8 +131,8 @@ def test_a_slow_volume_is_the_disk_of_the_targets_own_data() -> None:
 def test_a_volume_is_filled_once_on_each_host_that_keeps_data() -> None:
     hosts = Hosts()
     nodes = [replace(node(n), data_dir=f"/srv/data/node{n}") for n in (1, 2)]
-    beside = replace(node(3), host="n1", data_dir="/srv/data/node3")
-    steps = Processes([beside, *nodes], hosts)
+    second = replace(node(3), host="n1", data_dir="/srv/data/node3")
+    steps = Processes([second, *nodes], hosts)
     steps.perform({"do": "fill", "leave_mb": 1.0}, [])
     assert sorted(hosts.asked) == [
         ("n1", "py fill /srv/wk-node1 1.0 /srv/data/node1"),
@@ -156,7 +156,7 @@ def test_what_is_connected_to_a_port_of_the_process_is_severed() -> None:
     ]
 
 
-def test_a_restart_is_told_by_what_has_begun_since() -> None:
+def test_a_restart_is_identified_by_what_has_begun_since() -> None:
     states = iter(["running 11", "running 11", "running 12"])
     steps = Processes([], lambda *_: next(states))
     steps.remember([node(1)])

@@ -35,7 +35,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.incidents.run_names import name_of, run_path
 from wktriage.plugin_support import console, extra_vars, inventories
 from wktriage.plugin_support.action_base import stack_options
-from wktriage.report.text import screen, verdict_text
+from wktriage.report.text import terminal_output, verdict_text
 from wktriage.request.request import StackHost, check_names
 from wktriage.request.workload import offered
 from wktriage.run import baseline, reproduce
@@ -107,11 +107,13 @@ def run_printed(lines: list[str]) -> None:
 
 
 def shown(verdict: Verdict, stack: dict[str, str], run: Path | None = None) -> list[str]:
-    return screen.lines(screen.verdict_rows(verdict, run=run and str(run), stack=stack))
+    return terminal_output.lines(
+        terminal_output.verdict_rows(verdict, run=run and str(run), stack=stack)
+    )
 
 
 @pytest.mark.parametrize("name", mostly_in_full(CASES, USUAL))
-def test_the_commands_after_a_recording_can_be_pasted(
+def test_the_commands_after_a_recording_can_be_copied(
     name: str, checkout: Path, request: pytest.FixtureRequest
 ) -> None:
     verdict, run = incidents.verdict(name), recorded(name)

@@ -137,7 +137,7 @@ def test_on_a_full_disk_a_run_still_notes_why_it_failed(
 # -- what becomes of an interrupted run ------------------------------------------------------------
 
 
-def test_an_interrupted_run_becomes_a_judged_bundle(paths: RunPaths, removed: list[str]) -> None:
+def test_an_interrupted_run_becomes_an_analyzed_bundle(paths: RunPaths, removed: list[str]) -> None:
     interrupted(paths)
     half = paths.runs_dir / f"{assembly.scratch_prefix(paths.bundle)}x" / "hosts"
     other = paths.runs_dir / ".assemble-another-run-x"

@@ -30,18 +30,18 @@ def test_a_directory_of_ours_is_replaced_and_removed(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("kind", ["no marker", "linked marker", "link"])
-def test_a_foreign_directory_is_left_alone(tmp_path: Path, kind: str) -> None:
-    foreign = place = tmp_path / "foreign"
-    foreign.mkdir()
-    (foreign / "mine.txt").touch()
+def test_an_unowned_directory_is_left_alone(tmp_path: Path, kind: str) -> None:
+    unowned = place = tmp_path / "foreign"
+    unowned.mkdir()
+    (unowned / "mine.txt").touch()
     if kind == "linked marker":
         (tmp_path / "marker").touch()
-        (foreign / MARKER).symlink_to(tmp_path / "marker")
+        (unowned / MARKER).symlink_to(tmp_path / "marker")
     elif kind == "link":
-        (foreign / MARKER).touch()
+        (unowned / MARKER).touch()
         place = tmp_path / "link"
-        place.symlink_to(foreign)
+        place.symlink_to(unowned)
     for command in ("create", "remove"):
         done = run(command, place)
         assert (done.returncode, "has no file" in done.stderr) == (2, True)
-    assert (foreign / "mine.txt").exists()
+    assert (unowned / "mine.txt").exists()

@@ -16,8 +16,8 @@ from wktriage.core.git import git_state
 from wktriage.diagnosis.document import Verdict
 from wktriage.profiles.stacks import MODULE
 from wktriage.report import source
-from wktriage.report.text import screen, verdict_text
-from wktriage.verdict.classification import judge
+from wktriage.report.text import terminal_output, verdict_text
+from wktriage.verdict.classification import analyze
 
 FILE = "pkg/app/send.go"
 CODE = """package app
@@ -68,12 +68,12 @@ def logging(error: str) -> Verdict:
 
 def test_page_summary_and_terminal_have_the_line_that_ran_and_its_commit(checkout: Path) -> None:
     bundle = run_of(checkout)
-    verdict = {**judge(bundle), "code_locations": accusing()["code_locations"]}
+    verdict = {**analyze(bundle), "code_locations": accusing()["code_locations"]}
     before = json.dumps(verdict)
     code = source.read(bundle, verdict, checkout)
     report.write_all(bundle, verdict, bundle.root, source=code)
     page, summary = ((bundle.root / name).read_text() for name in ("report.html", "summary.md"))
-    assert "a.mu.Lock()" in str(screen.verdict_rows(verdict, source=code.rows(verdict)))
+    assert "a.mu.Lock()" in str(terminal_output.verdict_rows(verdict, source=code.rows(verdict)))
     for text in (page, summary):
         assert "a.mu.Lock()" in text
         assert git(checkout, "rev-parse", "wrote")[:12] in text
@@ -175,7 +175,7 @@ def test_missed_deliveries_have_an_impact(signal: str, value: float) -> None:
 def test_reports_keep_their_source_while_the_places_are_the_same(checkout: Path) -> None:
     bundle = run_of(checkout)
     verdict, page = (
-        {**judge(bundle), "code_locations": accusing()["code_locations"]},
+        {**analyze(bundle), "code_locations": accusing()["code_locations"]},
         bundle.root / "report.html",
     )
     report.write_all(bundle, verdict, bundle.root, source=source.read(bundle, verdict, checkout))

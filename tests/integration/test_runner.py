@@ -141,12 +141,12 @@ def test_hosts_are_connected_to_as_the_operator_has_set(tmp_path: Path) -> None:
         timeout=60,
         env={**os.environ, "ANSIBLE_SSH_EXECUTABLE": str(ssh), "ANSIBLE_CONFIG": "ansible.cfg"},
     )
-    said = log.read_text()
-    assert 'User="bench"' in said
-    assert " there " in said
-    assert " here " not in said
-    assert "ServerAliveInterval" in said
-    assert "StrictHostKeyChecking=no" not in said
+    output = log.read_text()
+    assert 'User="bench"' in output
+    assert " there " in output
+    assert " here " not in output
+    assert "ServerAliveInterval" in output
+    assert "StrictHostKeyChecking=no" not in output
 
 
 @pytest.mark.parametrize("name", ["C", "xx_XX.UTF-8"])

@@ -52,7 +52,7 @@ def test_a_good_signature_names_its_signer(bundle: Path, signers: tuple[Path, Pa
 
 
 @pytest.mark.parametrize("how", ["changed", "stranger", "purpose"])
-def test_what_does_not_hold_is_said(
+def test_what_does_not_hold_is_reported(
     how: str, bundle: Path, signers: tuple[Path, Path], tmp_path: Path
 ) -> None:
     own, allowed = signers
@@ -102,7 +102,7 @@ def test_files_that_are_missing_are_named(
         verify(bundle, tmp_path / "none.sig", signers[1])
 
 
-def test_without_the_program_it_is_said(
+def test_without_the_program_it_is_reported(
     bundle: Path, signers: tuple[Path, Path], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     signature = signed(bundle, signers[0])

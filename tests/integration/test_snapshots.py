@@ -66,7 +66,7 @@ def test_a_changed_snapshot_is_seen(data: Path) -> None:
         (snapshots.SPARE_BYTES * 9, 5, "are limited to"),
     ],
 )
-def test_what_does_not_fit_is_said_before_anything_is_copied(
+def test_what_does_not_fit_is_reported_before_anything_is_copied(
     data: Path, monkeypatch: pytest.MonkeyPatch, free: int, largest: int, says: str
 ) -> None:
     monkeypatch.setattr(shutil, "disk_usage", lambda of: shutil._ntuple_diskusage(9, 9, free))

@@ -70,10 +70,10 @@ def test_it_runs_with_its_own_environment_and_nothing_of_ours(
     secret = os.urandom(8).hex()  # ps also shows what other tests run
     process = make(top, "wk-node1", "one", env={"WK_SECRET": secret})
     assert process.start()
-    said = output(process)
-    assert (said["argv"], said["cwd"]) == (["one"], process.directory)
-    assert said["env"]["WK_SECRET"] == secret
-    assert "WK_SIM_USERS" not in said["env"]
+    printed = output(process)
+    assert (printed["argv"], printed["cwd"]) == (["one"], process.directory)
+    assert printed["env"]["WK_SECRET"] == secret
+    assert "WK_SIM_USERS" not in printed["env"]
     shown = subprocess.run(["ps", "-axo", "args"], capture_output=True, text=True).stdout
     assert secret not in shown
     pid = process.pid()

@@ -23,7 +23,7 @@ from wktriage.core.json_files import read_object
 from wktriage.request.request import Request, StackHost
 from wktriage.run import watch
 from wktriage.stack import drivers
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 
 def serve(exits: ExitStack) -> StandIn:
@@ -192,7 +192,7 @@ def leak(second: float) -> float:
         (lambda s: 90e6 - 10e3 * s, False),
     ],
 )
-def test_growth_is_told_from_noise_and_warming_up(
+def test_growth_is_distinguished_from_noise_and_warming_up(
     tmp_path: Path, heap: Callable[[float], float], grows: bool
 ) -> None:
     def scrape(second: float) -> dict[str, float]:
@@ -213,7 +213,7 @@ def test_growth_is_told_from_noise_and_warming_up(
         path = tmp_path / f"metrics/series/node2/{int((T0 + second) * 1000)}.prom.gz"
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(gzip.compress(exposition(scrape(second)).encode()))
-    found: dict[str, Any] = judge(scenario.bundle())
-    told = [reason["text"] for reason in found["reasons"] if reason["rule"] == "growth"]
+    found: dict[str, Any] = analyze(scenario.bundle())
+    message = [reason["text"] for reason in found["reasons"] if reason["rule"] == "growth"]
     # 900 MB are left, and 36 MB go an hour: 25 hours after half past midnight on 1 January.
-    assert [("36" in text, "2026-01-02" in text) for text in told] == [(True, True)] * grows
+    assert [("36" in text, "2026-01-02" in text) for text in message] == [(True, True)] * grows

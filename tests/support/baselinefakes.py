@@ -88,12 +88,12 @@ def gate(
     (work / "stack.json").write_text(json.dumps(STACK))
     driver = SimpleNamespace(own_baseline=lambda _: own, runs_baselines=runs_baselines)
 
-    def judge(path: Path) -> Verdict:
+    def analyze(path: Path) -> Verdict:
         return verdict_with(category=recorded if path == own else categories[path], signals=values)
 
     with (
         mock.patch.object(baseline.drivers, "named", return_value=driver),
-        mock.patch.object(baseline, "cached_verdict", judge),
+        mock.patch.object(baseline, "cached_verdict", analyze),
         mock.patch("time.time", return_value=NOW),
     ):
         return baseline.gate(request, STACK["boot_id"], ran)

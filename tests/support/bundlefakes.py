@@ -133,7 +133,7 @@ def pack(path: Path, members: dict[str, bytes | str]) -> Path:
 
 def packed(tmp: Path, host: str, *, lead: bool, error: str | None = None, **members: str) -> Path:
     rows = "\n".join(host_row(n, host) for n in range(0 if lead else 1, 20, 2)) + "\n"
-    said = {
+    output = {
         "schema_version": 1,
         "host": host,
         "lead": lead,
@@ -153,7 +153,7 @@ def packed(tmp: Path, host: str, *, lead: bool, error: str | None = None, **memb
     content: dict[str, bytes | str] = {
         "evidence/cluster.jsonl": rows,
         "evidence/window.json": json.dumps(window(host)),
-        "collectors.json": json.dumps(said),
+        "collectors.json": json.dumps(output),
         "state.json": json.dumps({"done": True, "lead": lead, "elapsed_s": 20.0}),
         **members,
     }

@@ -39,7 +39,7 @@ def step(rate: float, p99: float, p50: float = 0.1, **changes: Any) -> dict[str,
         "recv_errors": 0,
         "sendack": {"mean": p50, "p50": p50, "p99": p99},
     }
-    return dict(LOAD.judged(measured | changes, 0.2))
+    return dict(LOAD.evaluate_step(measured | changes, 0.2))
 
 
 def stepped(passes: Passes, first: float, asked: Mapping[str, Any]) -> dict[str, Any]:
@@ -67,7 +67,7 @@ class Cluster(experimentlab.Lab):
     errors_from: float = 1e9
     verdicts: dict[str, Verdict] = field(default_factory=dict)
 
-    def judge(self, bundle: Bundle, _: Bundle | None = None) -> Verdict:
+    def analyze(self, bundle: Bundle, _: Bundle | None = None) -> Verdict:
         return self.verdicts[bundle.bundle_id]
 
     def run(self, values: Mapping[str, Any]) -> None:
@@ -108,7 +108,9 @@ def cluster_in(lab: experimentlab.Lab) -> Cluster:
     """Return a cluster that takes over the directory of a lab."""
     real = Bench("processes", True, lab.root, tuple(here()))
     cluster = Cluster(lab.root, real, lab.monkeypatch)
-    lab.monkeypatch.setattr(capacity, "judge", cluster.judge)
-    lab.monkeypatch.setattr(rates, "cached_verdict", lambda path: cluster.judge(Bundle.open(path)))
+    lab.monkeypatch.setattr(capacity, "analyze", cluster.analyze)
+    lab.monkeypatch.setattr(
+        rates, "cached_verdict", lambda path: cluster.analyze(Bundle.open(path))
+    )
     lab.monkeypatch.setattr(capacity.page, "render", lambda *_, reference: f"beside {reference}")
     return cluster

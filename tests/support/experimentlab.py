@@ -244,22 +244,22 @@ class Lab:
     def __post_init__(self) -> None:
         """Put the lab in place of reading and judging bundles."""
         for module in (experiment, case_page, investigate):
-            self.monkeypatch.setattr(module, "judge", self.judge)
+            self.monkeypatch.setattr(module, "analyze", self.analyze)
         for module in (engine, changes, baselines):
             self.monkeypatch.setattr(
-                module, "cached_verdict", lambda path: self.judge(Bundle.open(path))
+                module, "cached_verdict", lambda path: self.analyze(Bundle.open(path))
             )
         self.monkeypatch.setattr(
             catalogue_of, "compute", lambda bundle: signals(**self._signals(bundle.bundle_id))
         )
-        self.monkeypatch.setattr(search_steps, "judged_bundle", Bundle.open)
+        self.monkeypatch.setattr(search_steps, "open_cached", Bundle.open)
         self.monkeypatch.setattr(search_steps.time, "time", lambda: self.now)
         self.monkeypatch.setattr(commits, "cache_dir", lambda: self.root / "cache")
         # Runs of one second would have the same id now and then.
         numbers = itertools.count()
         self.monkeypatch.setattr(secrets, "token_hex", lambda size: f"{next(numbers):0{2 * size}x}")
 
-    def judge(self, bundle: Bundle) -> Verdict:
+    def analyze(self, bundle: Bundle) -> Verdict:
         """Return the verdict on a bundle."""
         shown = self.seen.get(bundle.bundle_id, {})
         sent = shown.get("achieved_rate_ratio", 1.0 if "cost_cpu" in shown else 0.5)

@@ -1,4 +1,4 @@
-"""Random damage of bundles and of pasted files: judging and rendering raise only our errors.
+"""Random damage of bundles and of standalone files: judging and rendering raise only our errors.
 
 A trial is fully given by its number: the same number is the same damage on any machine.
 """
@@ -160,10 +160,10 @@ def damage(root: Path, source: random.Random) -> None:
         path.write_bytes((damaged_text if structured else damaged_bytes)(data, source))
 
 
-def pasted(root: Path, source: random.Random) -> None:
+def write_standalone(root: Path, source: random.Random) -> None:
     """Write one to three files in random wrappings, damaged before or after they are packed."""
     root.mkdir(parents=True)
-    with tarfile.open(FIXTURES / "pasted.tar.xz") as labelled:
+    with tarfile.open(FIXTURES / "standalone.tar.xz") as labelled:
         files = [file.read() for member in labelled if (file := labelled.extractfile(member))]
     files += [wrappings.real(name).encode()[:20_000] for name in wrappings.REAL]
     for n in range(source.randint(1, 3)):
@@ -187,13 +187,13 @@ def run(words: list[str]) -> str | None:
 def trial(number: int, where: Path) -> list[str]:
     """Damage evidence, give it to the commands, and return what they raised: nothing, if well.
 
-    Odd numbers damage pasted files, even ones a bundle. The new directory ``where`` is removed.
+    Odd numbers damage standalone files, even ones a bundle. The new directory ``where`` is removed.
     """
     source = random.Random(number)
     root = where / "bundle"
     try:
         if number % 2:
-            pasted(root, source)
+            write_standalone(root, source)
             given = sorted(map(str, root.iterdir()))
         else:
             shutil.copytree(FIXTURES / source.choice(SOURCES), root)

@@ -87,7 +87,7 @@ class Cluster:
         self.lab.monkeypatch.setattr(self.lab, "run", self._run)
         for module in (scale, sizes):
             self.lab.monkeypatch.setattr(
-                module, "cached_verdict", lambda path: self.lab.judge(Bundle.open(path))
+                module, "cached_verdict", lambda path: self.lab.analyze(Bundle.open(path))
             )
 
     def _run(self, values: Mapping[str, Any]) -> None:

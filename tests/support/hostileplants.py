@@ -14,7 +14,7 @@ from wktriage.core.times import iso
 
 
 def row(second: float, **more: Any) -> str:
-    told = {
+    message = {
         "state": "running",
         "run_id": "r",
         "messages_sent": second * 10,
@@ -24,7 +24,7 @@ def row(second: float, **more: Any) -> str:
         "reconnected_users": 0,
         **more,
     }
-    return json.dumps({"sample_time": iso(1.77e9 + second), "status": told}) + "\n"
+    return json.dumps({"sample_time": iso(1.77e9 + second), "status": message}) + "\n"
 
 
 def make(root: Path) -> Path:

@@ -131,8 +131,8 @@ class Machine:
 
     def _in_next_trial(self) -> bool:
         # The first pair that counts leaves its noise.
-        judged = any(self.folder.glob("noise/*/*.json"))
-        return judged and len([*self.folder.glob("runs/.processes/*/wk-sim/pid")]) == 2
+        analyzed = any(self.folder.glob("noise/*/*.json"))
+        return analyzed and len([*self.folder.glob("runs/.processes/*/wk-sim/pid")]) == 2
 
     def learn_noise(self) -> None:
         """Add what comparisons would learn on a quiet machine: two pairs are enough then."""

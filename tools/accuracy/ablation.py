@@ -1,7 +1,7 @@
 """Disables each rule and threshold in turn, and counts the verdicts that change.
 
     python -m tools.accuracy.ablation              # the recordings in incidents/
-    python -m tools.accuracy.ablation BUNDLE...    # these bundles, archives or pasted files
+    python -m tools.accuracy.ablation BUNDLE...    # these bundles, archives or standalone files
 
 The tool covers the rules, the causes and their thresholds, and the numeric constants of the
 decision, the detectors and the signals. It disables a threshold by setting an extreme value in each
@@ -44,7 +44,7 @@ from wktriage.diagnosis.decision.result import Decision
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.predicates import Predicate
 from wktriage.diagnosis.reading import Reading, decide, read
-from wktriage.importers.archive import gathered
+from wktriage.importers.archive import open_input
 from wktriage.incidents import library
 
 NAMED = 3
@@ -67,15 +67,15 @@ def changes(reading: Reading, settled: Container[str] = ()) -> dict[str, bool]:
     """Return for each rule and threshold whether the verdict is another one without it."""
     usual, changed = outcome(reading.decision), defaultdict[str, bool](bool)
     for switch in (_without_rules, _without_causes, _without_numbers):
-        for name, judge in switch(reading):
+        for name, analyze in switch(reading):
             if name not in settled and not changed[name]:
-                changed[name] = _outcome_of(judge) != usual
+                changed[name] = _outcome_of(analyze) != usual
     return changed
 
 
-def _outcome_of(judge: Callable[[], Decision]) -> object:
+def _outcome_of(analyze: Callable[[], Decision]) -> object:
     try:
-        return outcome(judge())
+        return outcome(analyze())
     except (LookupError, StopIteration, ArithmeticError, ValueError):
         return "there is no verdict"
 
@@ -188,7 +188,7 @@ def main(paths: tuple[Path, ...]) -> None:
     decided: dict[str, list[str]] = defaultdict(list)
     for path in paths or (library.unpacked(each, cache_dir() / "incidents") for each in incidents):
         try:
-            with gathered([path]) as folder:
+            with open_input([path]) as folder:
                 reading = read(Bundle.open(folder, Budget(seconds=math.inf)))
                 settled = {name for name, shown in decided.items() if len(shown) >= NAMED}
                 for name, changed in changes(reading, settled).items():

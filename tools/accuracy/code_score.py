@@ -41,7 +41,7 @@ from wktriage.profiles.changes import ALPHA, Sampled
 from wktriage.profiles.stacks import frame
 from wktriage.verdict import queries
 from wktriage.verdict.changes import short
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 
 class Answer(msgspec.Struct, frozen=True):
@@ -134,7 +134,7 @@ def score_pairs(directory: Path, answers: Sequence[Answer]) -> bool:
         runs = (_run(directory, name) for name in (label.reference or "", label.bundle))
         with opened(next(runs)) as one, opened(next(runs)) as other:
             before, now = Bundle.open(one), Bundle.open(other)
-            verdict, plain = judge(now, before), plain_test(before, now)
+            verdict, plain = analyze(now, before), plain_test(before, now)
             callees = callees_of(before, now)
         ours = list(dict.fromkeys(each["function"] for each in verdict["changes"]["functions"]))
         wanted = {frame(name, "", 0).declaration for name in label.functions}
@@ -168,7 +168,7 @@ def main(directory: Path) -> None:
     for label in answers:
         with opened(_run(directory, label.bundle)) as folder:
             began, bundle = time.process_time(), Bundle.open(folder)
-            verdict = judge(bundle)
+            verdict = analyze(bundle)
             slowest, top = max(slowest, time.process_time() - began), pprof_top(bundle)
         places, busy = verdict["code_locations"], verdict["signals"]["host_cpu_busy"]["value"]
         position, accused = rank(places, label), any(place["is_cause"] for place in places)

@@ -33,9 +33,9 @@ from wktriage.bundle.message_paths import traced
 from wktriage.core.budget import Budget
 from wktriage.core.garbage import collect_rarely
 from wktriage.core.tables import aligned
-from wktriage.importers.archive import gathered
+from wktriage.importers.archive import open_input
 from wktriage.verdict.changes import short
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 TICKS = re.compile(
     r"runTicker|runDeferredFlusher|raft\.\(\*Service\)\.run|start\w+Loop|ObserverDrain\)\.run"
@@ -58,7 +58,7 @@ def ours(now: Bundle, reference: Bundle, label: TraceLabel) -> list[str]:
     """Return the result, the first finding, the shares of ticks and unknown, and the CPU time."""
     traced(reference)
     began = time.process_time()
-    verdict = judge(now, reference)
+    verdict = analyze(now, reference)
     took = f"{time.process_time() - began:.1f} s"
     sends = traced(now).costs.get("send")
     if not sends or not any(path["before"] for path in verdict["critical_path"]["journeys"]):
@@ -112,7 +112,7 @@ def scores(folder: Path, yardstick: Path | None = None) -> Iterator[list[str]]:
         def bundle(name: str) -> Bundle:
             path = folder / name if (folder / name).exists() else folder / f"{name}.tar.xz"
             # The budget is for one verdict, and a reference serves many.
-            return Bundle.open(stack.enter_context(gathered([path])), Budget(seconds=math.inf))
+            return Bundle.open(stack.enter_context(open_input([path])), Budget(seconds=math.inf))
 
         for label in labels:
             sides = bundle(label.traces), bundle(label.reference)

@@ -30,7 +30,7 @@ Series = tuple[str, str, list[float]]
 """The kind of series, its node (empty if none), and its values over time."""
 
 
-def judge(bundle: Bundle) -> tuple[str, tuple[str, ...]]:
+def analyze(bundle: Bundle) -> tuple[str, tuple[str, ...]]:
     """Return category and nodes of the series that deviates most from its own beginning."""
     best = max(_series(bundle), key=lambda s: _sigmas(s[2]), default=None)
     words = _words(bundle)

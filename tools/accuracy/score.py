@@ -23,7 +23,7 @@ from wktriage.core.paths import PROJECT
 from wktriage.core.tables import aligned
 from wktriage.importers import archive
 from wktriage.incidents import labels
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 ABSTAIN = categories.ABSTAIN
 BLAMES_SERVER = frozenset(
@@ -152,8 +152,8 @@ def run(chosen: Sequence[Case]) -> list[Result]:
     for case in chosen:
         with opened(case) as path:
             bundle = Bundle.open(path)
-            verdict = judge(bundle)
-            first_thought = plain.judge(bundle)
+            verdict = analyze(bundle)
+            first_thought = plain.analyze(bundle)
         result = Result(
             case,
             verdict["category"],

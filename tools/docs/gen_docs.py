@@ -351,7 +351,7 @@ def with_sample(found: re.Match[str]) -> str:
         return begin + table(("category", "meaning"), rows) + end
     if not command.startswith("snapshot "):
         return found.group()
-    snapshot = ROOT / "tests/fixtures/screens" / f"{command.removeprefix('snapshot ')}.txt"
+    snapshot = ROOT / "tests/fixtures/snapshots" / f"{command.removeprefix('snapshot ')}.txt"
     return f"{begin}```text\n{snapshot.read_text('utf-8').rstrip()}\n```\n{end}"
 
 

@@ -19,7 +19,7 @@ from wktriage.core.model import SignalSet, Tri
 from wktriage.diagnosis import predicates, signals
 from wktriage.diagnosis.document import Verdict
 from wktriage.incidents import library
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 SLOWNESS = ("distributed_lag", "local_capacity", "server_hot_path")
 """Categories that mean slowness without errors."""
@@ -139,7 +139,7 @@ def label_run(
     """
     bundle = Bundle.open(directory)
     label = measured_label(fault, signals.compute(bundle), load)
-    return LabelledRun(fault, record, bundle, label, judge(bundle))
+    return LabelledRun(fault, record, bundle, label, analyze(bundle))
 
 
 def measured_label(fault: Fault, measured: SignalSet, load: Fault | None = None) -> Label | None:

@@ -93,7 +93,7 @@ def log(root: Path, size: int) -> None:
         file.writelines([block] * round(size * 1e6 / len(block)))
 
 
-def pasted(root: Path, size: int) -> None:
+def write_standalone(root: Path, size: int) -> None:
     """Replace the bundle by such a log alone."""
     log(root, size)
     alone = (root / LOG).rename(root.with_name("alone"))
@@ -107,7 +107,7 @@ KINDS: dict[str, tuple[Callable[[Path, int], None], int]] = {
     "series": (series, 6_250),
     "files": (files, 6_250),
     "log": (log, 125),
-    "pasted": (pasted, 125),
+    "standalone": (write_standalone, 125),
 }
 DOUBLINGS = 4
 
@@ -119,7 +119,7 @@ def measured(plant: Callable[[Path, int], None], size: int) -> tuple[float, floa
         plant(root, size)
         # Started from another process, since the peak memory of this one would be counted, too.
         done = subprocess.run(
-            [sys.executable, "-m", "tools.speed.cost", "--judge", str(root)],
+            [sys.executable, "-m", "tools.speed.cost", "--analyze", str(root)],
             check=True,
             capture_output=True,
             text=True,
@@ -128,7 +128,7 @@ def measured(plant: Callable[[Path, int], None], size: int) -> tuple[float, floa
     return seconds, megabytes
 
 
-def judge(root: Path) -> None:
+def analyze(root: Path) -> None:
     """Judge a bundle in a new process, and print CPU seconds and memory."""
     words = ["classify", str(root), "--json", "--out", str(root.with_name("out"))]
     subprocess.run(
@@ -145,10 +145,10 @@ def main() -> int:
     """Print the table for the chosen kinds."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", choices=KINDS)
-    parser.add_argument("--judge", type=Path, help=argparse.SUPPRESS)
+    parser.add_argument("--analyze", type=Path, help=argparse.SUPPRESS)
     asked = parser.parse_args()
-    if asked.judge:
-        judge(asked.judge)
+    if asked.analyze:
+        analyze(asked.analyze)
         return 0
     print("| what | how many | CPU s | MB | | ratio |\n| --- | --- | --- | --- | --- | --- |")
     for kind, (plant, smallest) in KINDS.items():

@@ -31,7 +31,7 @@ from wktriage.core import topology
 from wktriage.core.tables import aligned
 from wktriage.diagnosis.signals.metrics import DISPATCH_WAIT, SEND
 from wktriage.diagnosis.text import show
-from wktriage.importers.archive import gathered
+from wktriage.importers.archive import open_input
 from wktriage.incidents.run_names import LATEST, run_path
 
 
@@ -75,7 +75,7 @@ def row(measured: Spell) -> list[str]:
         for number, trace in enumerate(measured.traces):
             Path(folder, f"{number}.trace").write_bytes(trace)
         began = time.process_time()
-        with gathered([Path(folder)]) as root:
+        with open_input([Path(folder)]) as root:
             sends = traced(Bundle.open(root)).costs["send"]
     return [
         str(sends.messages),

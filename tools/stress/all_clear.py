@@ -62,7 +62,7 @@ EVIDENCE: Sequence[tuple[Check, Sequence[str], Sequence[str]]] = (
     ("client", GONE, (client_events.PLAN, client_events.FAULTS, "client/*")),
     ("steady_state", GONE, [client_events.HISTORY]),
     ("load_recovery", GONE, ["status.jsonl"]),
-    ("gate_files", GONE, [gate.in_bundle(gate.CONTINUITY), gate.in_bundle(gate.FLAWS)]),
+    ("gate_files", GONE, [gate.in_bundle(gate.CONTINUITY), gate.in_bundle(gate.FILE_PROBLEMS)]),
     (
         "gate_files",
         (*STALE, "drop"),
@@ -109,7 +109,7 @@ def _with_history(name: str, fault: FaultKind | None, folder: Path) -> Path:
 def _load_tool(name: str, run: str, folder: Path) -> Path:
     with tarfile.open(PROJECT / f"tests/fixtures/load-tools/{name}.tar.xz") as packed:
         packed.extractall(folder / name, filter="data")
-    with archive.gathered([folder / name / run]) as root:
+    with archive.open_input([folder / name / run]) as root:
         return Path(shutil.copytree(root, folder / "run"))
 
 

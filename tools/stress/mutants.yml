@@ -8,7 +8,7 @@ hard_stops:
   diagnosis.advice.eligibility: ["*"]
   run.baseline: [gate, needed, find_baseline, earlier_runs, missed_narrowly, _identity, _is_recent]
   trials.designs.validation: [refusals, without_baseline, other_inputs, _isolated_first, _has_run]
-  bundle.comparability: [other_class, measured_mode, differing]
+  bundle.comparability: [incompatibilities, measured_mode, differing]
   trials.engine: [check_inputs]
   case.eligibility: [semantics_problem, _why_no_server_cause]
 

@@ -16,10 +16,10 @@ from pathlib import Path
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.paths import PROJECT
-from wktriage.importers.archive import gathered
+from wktriage.importers.archive import open_input
 from wktriage.report import summary
 from wktriage.report.html import page
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 
 def recordings(folder: Path) -> list[Path]:
@@ -38,9 +38,9 @@ def main(folders: list[Path]) -> int:
     paths, failed = [path for folder in folders for path in recordings(folder)], 0
     for path in paths:
         try:
-            with gathered([path]) as directory:
+            with open_input([path]) as directory:
                 bundle = Bundle.open(directory)
-                verdict = judge(bundle)
+                verdict = analyze(bundle)
                 summary.render(verdict)
                 page.render(bundle, verdict)
         except Exception:  # noqa: BLE001 (any exception is the finding)

@@ -462,18 +462,18 @@ def main() -> int:
         every = [t for t in trials([case], asked.damage) if t.target.startswith((*asked.target,))]
         chosen += source.sample(every, min(asked.sample, len(every))) if asked.sample else every
     outcomes: dict[str, Counter[str]] = {damage: Counter() for damage in asked.damage}
-    mistakes, judged = 0, set[str]()
+    mistakes, analyzed = 0, set[str]()
     with suppress(KeyboardInterrupt):
         for finding in run(chosen, asked.seed):
             outcomes[finding.trial.damage][finding.outcome] += 1
-            judged.add(finding.trial.case.name)
+            analyzed.add(finding.trial.case.name)
             if finding.mistake:
                 mistakes += 1
                 print(finding, flush=True)
     for damage, counts in outcomes.items():
         parts = ", ".join(f"{count} {name}" for name, count in counts.most_common())
         print(f"{damage:14}{counts.total():6} variants: {parts}")
-    print(f"{len(judged)} recordings, {mistakes} mistakes, {time.process_time():.0f} s of CPU")
+    print(f"{len(analyzed)} recordings, {mistakes} mistakes, {time.process_time():.0f} s of CPU")
     return 1 if mistakes else 0
 
 

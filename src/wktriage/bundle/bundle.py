@@ -45,7 +45,7 @@ def is_bundle(directory: Path) -> bool:
     return any((directory / mark).exists() for mark in (*_MARKER_FILES, "topology.json"))
 
 
-def has_loose_files(directory: Path) -> bool:
+def has_standalone_files(directory: Path) -> bool:
     """Return whether a directory holds standalone files instead of bundles or a case."""
     # Any server may have a "logs" directory. Only in a bundle does it have these subdirectories.
     kinds = (f"logs/{kind}" for kind in ("compose", "app", "error", "warn", "pasted"))
@@ -354,7 +354,7 @@ class StandaloneFiles(Bundle):
     @cached_property
     def texts(self) -> list[str]:
         """The standalone text files, in the order in which the user passed them."""
-        return [file for file in self.files if file.startswith(f"{layout.PASTED}/")]
+        return [file for file in self.files if file.startswith(f"{layout.STANDALONE}/")]
 
     def lost(self, silent: Container[str] = ()) -> float:
         """Return 0: no file is expected."""

@@ -79,7 +79,7 @@ def at(inputs: Mapping[str, Any], path: str) -> Any:
     return value
 
 
-def other_class(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, str]:
+def incompatibilities(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[str, str]:
     """Return the differences between two fingerprints that rule out a comparison.
 
     The result maps a reason code, such as "mode", to a message that says how to fix the problem.
@@ -130,7 +130,7 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
         return [] if both else ["Only one has execution traces: give a folder of them for each."]
     if (gate.read(one) is None) != (gate.read(other) is None):
         return ["Only one is a run of WuKongIM's gate: give the folder of such a run for each."]
-    found = list(other_class(fingerprint_of(one), fingerprint_of(other)).values())
+    found = list(incompatibilities(fingerprint_of(one), fingerprint_of(other)).values())
     if (one.replay_of is None) != (other.replay_of is None):
         found.append("One is a replay, the other a live run: compare the recording itself.")
     unmeasured = (bundle.bundle_id for bundle in (one, other) if bundle.window is None)

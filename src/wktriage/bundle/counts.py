@@ -90,6 +90,6 @@ def _read_node(bundle: Bundle, file: str) -> Counts | str:
             return "the binary only notes whether code ran, since it lacks -covermode=atomic"
         rows = ((number, decode(line)) for number, line in lines)
         by_function = {Frame(r.function, r.file, r.blocks[0].first, True): (n, r) for n, r in rows}
-        if by_function and not bundle.budget.late(file):
+        if by_function and not bundle.budget.out_of_time(file):
             return Counts(bundle, file, by_function)
     return f"{file} is damaged"

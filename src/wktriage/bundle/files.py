@@ -127,7 +127,7 @@ class EvidenceFiles:
 
         If a .gz file is damaged, the result is the data before the damage.
         """
-        if not self.exists(rel) or self.budget.late(rel):
+        if not self.exists(rel) or self.budget.out_of_time(rel):
             return None
         try:
             return content(self.root / rel, cap)
@@ -151,7 +151,8 @@ class EvidenceFiles:
             return ""
         try:
             return self.once(
-                f"hash of {rel}", lambda: sha256(self.root / rel, lambda: self.budget.late(rel))
+                f"hash of {rel}",
+                lambda: sha256(self.root / rel, lambda: self.budget.out_of_time(rel)),
             )
         except OSError:
             return ""
@@ -179,12 +180,12 @@ class EvidenceFiles:
         with suppress(OSError), private_files.opened(self.root / rel) as handle:
             number = 0
             while line := handle.readline(LINE_CAP):
-                if number % _LINES == 0 and self.budget.late(rel):
+                if number % _LINES == 0 and self.budget.out_of_time(rel):
                     return
                 number += 1
                 text = line.rstrip(b"\r\n")
                 while line and not line.endswith(b"\n"):
-                    if self.budget.late(rel):
+                    if self.budget.out_of_time(rel):
                         return
                     line = handle.readline(LINE_CAP)
                 yield number, without_input_secrets(text)
@@ -202,7 +203,7 @@ class EvidenceFiles:
         with suppress(OSError), private_files.opened(self.root / rel) as handle:
             number, rest = 1, b""
             while (read := handle.read(_BLOCK)) or rest:
-                if self.budget.late(rel):
+                if self.budget.out_of_time(rel):
                     return
                 block = rest + (read or b"\n")
                 size = block.rfind(b"\n") + 1

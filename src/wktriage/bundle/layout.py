@@ -13,7 +13,7 @@ COMPOSE_CONFIG = "compose-config.yml"
 ROWS = tuple(collected.ROWS)
 """The JSON-lines files, each ordered by time."""
 
-PASTED = "logs/pasted"
+STANDALONE = "logs/pasted"
 """The directory for text files in a bundle that was created from standalone files."""
 
 TRACES = "traces"

@@ -185,7 +185,7 @@ def _entries(bundle: Bundle) -> Iterator[tuple[str, int, bytes, Entry]]:
     earlier, number = set[int](), 0
 
     def wants_next() -> bool:
-        return number < traces.IN_FULL
+        return number < traces.MAX_PARSED_LINES
 
     for file in bundle.texts:
         in_stacks, here, number = traces.read(bundle, file).lines, set[int](), 0
@@ -201,10 +201,11 @@ def _entries(bundle: Bundle) -> Iterator[tuple[str, int, bytes, Entry]]:
                 here.add(hash(text))
             if wrapped_at and not entry.stamp:
                 entry = entry._replace(stamp=wrapped_at.replace(b"T", b" "))
-            # Stack lines are only tracked up to IN_FULL. After that, a line without a level may be
+            # Stack lines are only tracked up to MAX_PARSED_LINES.
+            # After that, a line without a level may be
             # part of a stack.
             announced = entry.level in SEVERE or (entry.level == GUESSED and b"(0x" not in text)
-            if announced or (number <= traces.IN_FULL and (entry.level or entry.stamp)):
+            if announced or (number <= traces.MAX_PARSED_LINES and (entry.level or entry.stamp)):
                 yield file, number, line, entry
         earlier |= here
 

@@ -167,5 +167,5 @@ def read(bundle: Bundle) -> Mapping[str, NodeProfiles]:
 def table(bundle: Bundle, file: str) -> top.Table:
     """Return the table of ``pprof -top`` in a standalone text file."""
     return bundle.once(
-        f"table in {file}", lambda: top.parse(islice(bundle.lines(file), traces.IN_FULL))
+        f"table in {file}", lambda: top.parse(islice(bundle.lines(file), traces.MAX_PARSED_LINES))
     )

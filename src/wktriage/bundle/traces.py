@@ -11,7 +11,7 @@ from wktriage.bundle.readers import log_entries
 from wktriage.profiles import dumps, stacks
 from wktriage.profiles.stacks import Frames
 
-IN_FULL = 10_000
+MAX_PARSED_LINES = 10_000
 """The number of lines at the start of a standalone text file that are parsed one by one. The rest
 is only searched for markers, which is much faster."""
 
@@ -41,7 +41,7 @@ def read(bundle: Bundle, file: str) -> dumps.Traces:
     """Return the stacks in a log; it is only searched once."""
 
     def search() -> dumps.Traces:
-        reader = dumps.Reader(IN_FULL if bundle.texts else 0)
+        reader = dumps.Reader(MAX_PARSED_LINES if bundle.texts else 0)
         traces = reader.read(bundle.grep(file, *dumps.MARKS, wants_next=reader.wants_next))
         kept = [
             *(stack.frames for dump in traces.dumps for stack in dump.stacks),
@@ -63,7 +63,7 @@ def _crashes(bundle: Bundle, node: str) -> Iterator[Crash]:
     for file in bundle.texts or [f"logs/{kind}/{node}.log" for kind in ("compose", "error")]:
         found = read(bundle, file).crashes
         for origin, heading, line, frames, other in found:
-            if bundle.budget.late(file):
+            if bundle.budget.out_of_time(file):
                 return
             message, kind = bundle.shown(heading.decode("utf-8", "replace")), str(origin)
             if origin == "log" and not message.startswith("panic recovered: "):

@@ -54,7 +54,7 @@ with late deliveries is treated as failed instead.
 """
 
 
-class Flaw(msgspec.Struct, frozen=True):
+class InvalidReason(msgspec.Struct, frozen=True):
     """A crash, error, loss or lack of evidence that keeps a run from counting as a success.
 
     ``text`` completes a sentence that begins with the run's name.
@@ -105,7 +105,7 @@ class Run(msgspec.Struct, frozen=True):
     values: dict[str, float] = {}
     idle: dict[str, float] = {}
     stops: dict[str, str] = {}
-    flaw: Flaw | None = None
+    flaw: InvalidReason | None = None
     waits: tuple[WaitChange, ...] | None = None
 
     @property
@@ -362,7 +362,7 @@ class Growth(msgspec.Struct, frozen=True):
     fit: Fit
     at: int
 
-    def far(self, cost: GrowthEntry) -> float:
+    def extrapolated(self, cost: GrowthEntry) -> float:
         """Return a cost extrapolated to the size ``at``."""
         return cost.at(self.at / self.fit.sizes[-1])
 
@@ -370,8 +370,9 @@ class Growth(msgspec.Struct, frozen=True):
         """Return a message with the extrapolated cost and the largest measured cost."""
         items, largest = DIMENSIONS[self.along].items, self.fit.sizes[-1]
         return (
-            f"Extrapolated, not measured: {amount(self.far(cost), cost.unit)} with {self.at} "
-            f"{items}. With {largest}, there were {amount(cost.values[-1], cost.unit)}."
+            f"Extrapolated, not measured: {amount(self.extrapolated(cost), cost.unit)} "
+            f"with {self.at} {items}. "
+            f"With {largest}, there were {amount(cost.values[-1], cost.unit)}."
         )
 
 
@@ -441,7 +442,7 @@ class Experiment(msgspec.Struct, frozen=True):
     outcomes: tuple[Evaluation, ...] = ()
 
     @property
-    def judged(self) -> Evaluation | None:
+    def final_evaluation(self) -> Evaluation | None:
         """The evaluation of all runs; None while runs are left, or if the experiment stopped."""
         last = self.outcomes[-1] if self.outcomes else None
         complete = last is not None and len(last.held.treatment) >= self.repeats
@@ -450,14 +451,14 @@ class Experiment(msgspec.Struct, frozen=True):
     @property
     def outcome(self) -> Outcome | None:
         """The experiment's outcome; None while it is under way, or if it stopped early."""
-        return self.judged.outcome if self.judged else None
+        return self.final_evaluation.outcome if self.final_evaluation else None
 
     @property
     def answer(self) -> Answer:
         """The experiment's outcome with the reason, once no run is left."""
-        if self.judged is None:
+        if self.final_evaluation is None:
             return Answer("stopped", str(self.stopped))
-        return Answer(str(self.judged.outcome), self.judged.why)
+        return Answer(str(self.final_evaluation.outcome), self.final_evaluation.why)
 
 
 class Condition(msgspec.Struct, frozen=True):

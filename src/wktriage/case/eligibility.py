@@ -75,12 +75,12 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
             asked.get("tests_from"),
             asked.get("limit"),
         )
-        case.keep(BASE_TEST, msgspec.json.encode(ran))
+        case.write_evidence(BASE_TEST, msgspec.json.encode(ran))
         # The fix will be verified with the same test and these scenarios.
-        case.keep(PLAN, json.dumps({"scenarios": scenarios}).encode())
+        case.write_evidence(PLAN, json.dumps({"scenarios": scenarios}).encode())
     if asked.get("semantics"):
-        case.keep(SEMANTICS, str(asked["semantics"]).encode())
-    verdict, test = case.verdict, case.kept(BASE_TEST, TestRun)
+        case.write_evidence(SEMANTICS, str(asked["semantics"]).encode())
+    verdict, test = case.verdict, case.read_evidence(BASE_TEST, TestRun)
     no_plan = None if case.evidence(PLAN).is_file() else "No runs are planned to verify the fix."
     proven, component = case.document.proven, str(verdict["component"]).replace("_", " ")
     healthy = verdict["category"] == categories.HEALTHY

@@ -46,9 +46,9 @@ class History(msgspec.Struct, frozen=True):
 
 def read(case: Case) -> History:
     """Return the history in a case; it is empty for other kinds of cases."""
-    return case.kept(NAME, History) or History()
+    return case.read_evidence(NAME, History) or History()
 
 
 def write(case: Case, history: History) -> None:
     """Save the history as an evidence file of the case."""
-    case.keep(NAME, msgspec.json.format(msgspec.json.encode(history), indent=2))
+    case.write_evidence(NAME, msgspec.json.format(msgspec.json.encode(history), indent=2))

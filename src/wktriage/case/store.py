@@ -98,7 +98,9 @@ class Case:
                     f"{path}: checksum mismatch: experiment {number} was edited after it was "
                     "registered. Restore it, or register a new one"
                 )
-        return cls(path.parent, document if receipts.exists(path, data) else _foreign(document))
+        return cls(
+            path.parent, document if receipts.exists(path, data) else _as_untrusted(document)
+        )
 
     @contextmanager
     def guarded(self) -> Iterator[None]:
@@ -152,12 +154,12 @@ class Case:
         """Return the path of an evidence file, which may not exist."""
         return self.directory / "evidence" / name
 
-    def keep(self, name: str, data: bytes) -> None:
+    def write_evidence(self, name: str, data: bytes) -> None:
         """Write an evidence file. Raises UsageError if it or its directory is a link."""
         private_files.directory(self.evidence(name).parent)
         self.write(self.evidence(name), data)
 
-    def kept(self, name: str, kind: type[T]) -> T | None:
+    def read_evidence(self, name: str, kind: type[T]) -> T | None:
         """Read a JSON evidence file; None if there is none. Raises UsageError if it is damaged."""
         path = self.evidence(name)
         try:
@@ -200,7 +202,7 @@ class Case:
 
     def keep_verdict(self, verdict: Verdict) -> None:
         """Save the verdict of the run under investigation."""
-        self.keep(VERDICT, verdict_files.dump(verdict))
+        self.write_evidence(VERDICT, verdict_files.dump(verdict))
 
     @property
     def verdict(self) -> Verdict:
@@ -234,7 +236,7 @@ class Case:
         return list(reversed(newest_first.values()))
 
 
-def _foreign(document: CaseFile) -> CaseFile:
+def _as_untrusted(document: CaseFile) -> CaseFile:
     """Mark a case as untrusted, and remove its stored options and suggested commands.
 
     An attacker could use them to make the user run arbitrary programs.

@@ -18,7 +18,7 @@ from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dirs, work_dir
 from wktriage.core.times import parse_time
-from wktriage.importers.archive import STDIN, gathered
+from wktriage.importers.archive import STDIN, open_input
 from wktriage.incidents.run_names import LATEST, by_name, run_path
 
 
@@ -88,7 +88,7 @@ def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> Iterator[P
     both to opening the bundle and to the body of the ``with`` statement.
     """
     given = paths or [run_path(LATEST)]
-    with within_budget(), gathered(given, runs_dir, partial(say, err=True)) as root:
+    with within_budget(), open_input(given, runs_dir, partial(say, err=True)) as root:
         yield root
 
 
@@ -97,7 +97,7 @@ def reference_bundle(path: Path) -> Iterator[Path]:
     """Open the value of --reference as a bundle. Raises UsageError if it cannot be opened."""
     with ExitStack() as stack:
         try:
-            root = stack.enter_context(gathered([path], say=partial(say, err=True)))
+            root = stack.enter_context(open_input([path], say=partial(say, err=True)))
         except UsageError as error:
             raise UsageError(f"{path} can't be the reference: {error}") from error
         yield root

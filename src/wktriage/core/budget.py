@@ -58,7 +58,7 @@ class Budget:
         self.nearly_full = False
         self.left_out: dict[str, str] = {}
 
-    def late(self, what: str) -> bool:
+    def out_of_time(self, what: str) -> bool:
         """Return whether the CPU budget is used up.
 
         If so, record ``what`` as the place where reading stopped.
@@ -76,7 +76,7 @@ class Budget:
         A file that is read twice counts once, with its larger size.
         """
         grown = self._total + max(0.0, kept - self._kept.get(what, 0.0))
-        if grown - self._total > self.room:
+        if grown - self._total > self.bytes_left:
             self.left_out.setdefault(
                 "memory",
                 f"reading the bundle hit its limit of {self.megabytes:g} MB at {what[:200]}",
@@ -87,7 +87,7 @@ class Budget:
         return True
 
     @property
-    def room(self) -> float:
+    def bytes_left(self) -> float:
         """The bytes that readers may still keep."""
         return 0.0 if self.nearly_full else self.megabytes * _MB - self._total
 
@@ -117,14 +117,14 @@ def enforced(budget: Budget) -> Iterator[None]:
     ceiling = _peak_bytes() + allowed
 
     def check(*_: object) -> None:
-        late = time.process_time() > deadline
+        out_of_time = time.process_time() > deadline
         left = ceiling - _peak_bytes()
         budget.nearly_full = left < HEADROOM_SHARE * budget.megabytes * _MB
-        if late or left < 0:
+        if out_of_time or left < 0:
             # The next check must not interrupt the removal of temporary files.
             signal.setitimer(signal.ITIMER_PROF, _CLEANUP_S)
             cpu = f"{budget.seconds:g} s of CPU time", "--budget-seconds"
-            raise _Overrun(*(cpu if late else memory))
+            raise _Overrun(*(cpu if out_of_time else memory))
 
     handler, token = signal.signal(signal.SIGPROF, check), _ENFORCED.set(budget)
     try:

@@ -236,7 +236,7 @@ class HardStop(TypedDict):
     citations: list[Cited]
 
 
-class PastedHypothesis(StrEnum):
+class StandaloneHypothesis(StrEnum):
     """The hypothesis ids for standalone files. They never appear in the verdict of a run."""
 
     CRASH = "pasted_crash"

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 
 from wktriage.bundle.bundle import Bundle, StandaloneFiles
 from wktriage.core.model import SignalSet
-from wktriage.diagnosis import detectors, pasted, signals
+from wktriage.diagnosis import detectors, signals, standalone
 from wktriage.diagnosis.advice import inputs
 from wktriage.diagnosis.advice.result import Advice, advise, choose_hypothesis
 from wktriage.diagnosis.decision import (
@@ -51,7 +51,7 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
     Raises UsageError if nothing in a set of standalone files is recognized.
     """
     signal_set = signals.compute(bundle)
-    paths = summary.paths_beside_reference(bundle, reference)
+    paths = summary.paths_with_reference(bundle, reference)
     compared, since_oldest = comparison.with_references(bundle, reference)
     found = detectors.find(bundle, signal_set, compared, paths)
     if signal_set.value("fault_took_effect"):
@@ -62,7 +62,7 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
     decision = decide(bundle, observed, paths)
     if isinstance(bundle, StandaloneFiles):
         run = inputs.read_inputs(bundle, signal_set, attached=True)
-        hypothesis = pasted.choose_hypothesis(decision)
+        hypothesis = standalone.choose_hypothesis(decision)
     else:
         run = inputs.read_inputs(bundle, signal_set)
         hypothesis = choose_hypothesis(decision, run, compared)
@@ -90,7 +90,7 @@ def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) ->
         breakdown=breakdown.latency_breakdown(signal_set, baseline_stages),
         signals=signal_set,
         states=causes.states(signal_set),
-        findings=pasted.understood(bundle, findings) if is_standalone else findings,
+        findings=standalone.understood(bundle, findings) if is_standalone else findings,
         gaps=[] if is_standalone else checks.gaps(bundle, signal_set, success),
         changes=[finding for finding in found if finding.changed],
     )
@@ -99,5 +99,5 @@ def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) ->
 def decide(bundle: Bundle, observed: Observations, paths: TracedPair | None) -> Decision:
     """Return the decision for the run or the standalone files in a bundle."""
     if isinstance(bundle, StandaloneFiles):
-        return pasted.decide(bundle, observed, has_traces=paths is not None)
+        return standalone.decide(bundle, observed, has_traces=paths is not None)
     return result.decide(bundle, observed)

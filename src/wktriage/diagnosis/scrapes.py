@@ -163,7 +163,7 @@ class ScrapedTimes:
     unused: Sequence[str]
 
 
-def of_pasted(bundle: Bundle) -> ScrapedTimes:
+def from_standalone_files(bundle: Bundle) -> ScrapedTimes:
     """Return stage latencies and queues from standalone scrapes of any nodes, in any order."""
     return bundle.once("scraped times", lambda: _measure(bundle, bundle.scrapes))
 

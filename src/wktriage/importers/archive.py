@@ -19,7 +19,7 @@ from wkreplay import archive as archives
 from wkreplay.errors import ReplayError
 from wktriage import redaction
 from wktriage.bundle import layout
-from wktriage.bundle.bundle import has_loose_files
+from wktriage.bundle.bundle import has_standalone_files
 from wktriage.core import evidence_files, private_files
 from wktriage.core.errors import UsageError
 from wktriage.importers import standalone
@@ -62,12 +62,12 @@ def opened(bundle: Path) -> Iterator[Path]:
     if not bundle.is_file():
         yield bundle
         return
-    with gathered([bundle]) as root:
+    with open_input([bundle]) as root:
         yield root
 
 
 @contextmanager
-def gathered(
+def open_input(
     paths: Sequence[Path], runs_dir: Path | None = None, say: Callable[[str], object] = str
 ) -> Iterator[Path]:
     """Yield a bundle for any input: a run, a tool's output, an archive, or standalone files.
@@ -93,7 +93,7 @@ def unpack_cached(archive: Path, cache: Path) -> Path:
         private_files.directory(cache)
         with tempfile.TemporaryDirectory(dir=cache) as temporary, redaction.input_scope():
             whole = _to_bundle([archive], Path(temporary))
-            if (whole / layout.PASTED).is_dir():
+            if (whole / layout.STANDALONE).is_dir():
                 raise UsageError(
                     f"{archive} does not contain a run. Pass a bundle or an archive of a bundle."
                 )
@@ -125,7 +125,7 @@ def _to_bundle(
             redaction.learn_input(path)
         if path.is_dir() and not (path / layout.MANIFEST).exists():
             path = _converted(path, runs_dir if runs_dir and not paths[1:] else folder, say)
-        if path.is_dir() and not has_loose_files(path):
+        if path.is_dir() and not has_standalone_files(path):
             if len(paths) > 1:
                 raise UsageError(
                     f"{given} is a whole run and cannot be combined with other files. Pass it as "

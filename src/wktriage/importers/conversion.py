@@ -54,7 +54,7 @@ class Clients:
     failed: bool
 
 
-def past(
+def from_prometheus(
     server: Prometheus,
     runs_dir: Path,
     start: float,
@@ -83,7 +83,7 @@ def past(
     return bundle
 
 
-def of_clients(clients: Clients, runs_dir: Path) -> Path:
+def from_client_report(clients: Clients, runs_dir: Path) -> Path:
     """Create a bundle in ``runs_dir`` that has only the results of the load generator."""
     bundle = runs_dir / new_bundle_id(clients.scenario.name)
     nodes = [*_nodes(clients.addresses[:MOST_NODES] or ["unknown"], {}).values()]
@@ -92,7 +92,7 @@ def of_clients(clients: Clients, runs_dir: Path) -> Path:
     return bundle
 
 
-def left(
+def from_load_tool(
     folder: Path, runs_dir: Path, clients: Clients | None = None, rate: str | None = None
 ) -> Path | None:
     """Make a bundle in ``runs_dir`` from the output folder of a WuKongIM load tool.

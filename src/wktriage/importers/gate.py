@@ -18,7 +18,7 @@ import msgspec
 from wktriage.bundle import layout
 from wktriage.bundle.files import FILES_CAP, SIZE_CAP, EvidenceFiles
 from wktriage.bundle.readers import gate, prom
-from wktriage.bundle.readers.gate import ALLOWED_SHARES, LATENCY_CRITERIA, Flaw
+from wktriage.bundle.readers.gate import ALLOWED_SHARES, LATENCY_CRITERIA, FileProblem
 from wktriage.core import versions
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
@@ -70,7 +70,7 @@ def find(folder: Path) -> Path | None:
     found = [
         root
         for root in roots(EvidenceFiles(folder).files)
-        if not (folder / root / gate.FLAWS).exists()
+        if not (folder / root / gate.FILE_PROBLEMS).exists()
     ]
     if found[1:]:
         raise UsageError(
@@ -109,13 +109,13 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
     bundle = runs_dir / new_bundle_id(SCENARIO)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
         work = Path(temporary)
-        flaws = _untrusted_files(files, names.values())
+        file_problems = _untrusted_files(files, names.values())
         for ours, theirs in names.items():
             # An empty scrape with a wrong checksum is damaged. It does not prove that the node
             # failed to respond.
-            if files.size(theirs) or theirs not in flaws.get("damaged", ()):
+            if files.size(theirs) or theirs not in file_problems.get("damaged", ()):
                 _copy(files, theirs, work / ours)
-        write_object(work / gate.in_bundle(gate.FLAWS), flaws)
+        write_object(work / gate.in_bundle(gate.FILE_PROBLEMS), file_problems)
         conversion.make(
             bundle,
             layout.LOAD_TOOL,
@@ -187,16 +187,19 @@ def _untrusted_files(files: EvidenceFiles, needed: Iterable[str]) -> dict[str, l
         r"(?m)^([0-9a-f]{64})  (.{1,200})\n", files.read_text(CHECKSUMS, 1 << 22) or ""
     )
     checksums = {file: digest for digest, file in listed if not file.startswith(NO_EVIDENCE)}
-    flaws: dict[str, Flaw] = {}
+    file_problems: dict[str, FileProblem] = {}
     for file in dict.fromkeys((*needed, CHECKSUMS, *checksums)):
         if not files.exists(file):
-            flaws[file] = "missing"
+            file_problems[file] = "missing"
         elif file in checksums and checksums[file] != files.sha256(file):
-            flaws[file] = "damaged"
+            file_problems[file] = "damaged"
         elif file not in checksums and file != CHECKSUMS:
-            flaws[CHECKSUMS] = "damaged"
-    flaws |= {file: "newer" for file in files.files if _is_newer(files, file)}
-    return {flaw: [file for file in flaws if flaws[file] == flaw] for flaw in flaws.values()}
+            file_problems[CHECKSUMS] = "damaged"
+    file_problems |= {file: "newer" for file in files.files if _is_newer(files, file)}
+    return {
+        problem: [file for file in file_problems if file_problems[file] == problem]
+        for problem in file_problems.values()
+    }
 
 
 def _is_newer(files: EvidenceFiles, file: str) -> bool:

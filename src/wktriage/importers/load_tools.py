@@ -62,11 +62,11 @@ def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pat
         clients, whole = _clients(files, REPORT), folder.resolve().parent.parent
         rate = _RATE_REPORT.fullmatch(f"{folder.resolve().relative_to(whole)}/{REPORT}")
         if rate and (whole / "metrics" / rate[1]).is_dir():
-            return conversion.left(whole, runs_dir, clients, rate[1])
-        return conversion.of_clients(clients, runs_dir)
+            return conversion.from_load_tool(whole, runs_dir, clients, rate[1])
+        return conversion.from_client_report(clients, runs_dir)
     reports = {m[1]: _clients(files, m[0]) for f in files.files if (m := _RATE_REPORT.fullmatch(f))}
     if not reports:
-        return conversion.left(folder, runs_dir)
+        return conversion.from_load_tool(folder, runs_dir)
     rates = sorted({m[1] for file in files.files if (m := _RATE_DIRECTORY.match(file))}, key=int)
     chosen = next((r for r in rates if r not in reports or reports[r].failed), rates[-1])
     if chosen not in reports:
@@ -80,7 +80,7 @@ def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Pat
             f"Analyzing {int(chosen)} messages/s, {which} of {len(rates)} rates. To analyze "
             "another rate, pass its directory in reports/."
         )
-    return conversion.left(folder, runs_dir, reports[chosen], chosen)
+    return conversion.from_load_tool(folder, runs_dir, reports[chosen], chosen)
 
 
 def _clients(files: EvidenceFiles, name: str) -> conversion.Clients:

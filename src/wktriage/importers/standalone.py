@@ -63,7 +63,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
     files, bytes_left, decoded = _files(given), SIZE_CAP, 0
     unread: list[str] = []
     profiles: dict[str, list[tuple[float, int, Path]]] = defaultdict(list)
-    private_files.directory(target / layout.PASTED)
+    private_files.directory(target / layout.STANDALONE)
     for position, file in enumerate(files):
         try:
             if len(files) > 1 and _NO_EVIDENCE.search(file.name):
@@ -74,7 +74,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
             elif _is_text(start) and not pprof.TEXT_HEADER.match(start):
                 name = _name(file.name, position if len(files) > 1 else None)
                 bytes_left -= _copy(
-                    _as_utf8(_blocks(file), start), target / layout.PASTED / name, bytes_left
+                    _as_utf8(_blocks(file), start), target / layout.STANDALONE / name, bytes_left
                 )
                 _separate_scrape(target, name)
             elif decoded < DECODED_CAP:
@@ -108,7 +108,7 @@ def _separate_scrape(bundle: Path, name: str) -> None:
 
     All other lines, such as a panic after the scrape, stay. Both files keep the line numbers.
     """
-    text = bundle / layout.PASTED / name
+    text = bundle / layout.STANDALONE / name
     starts_as_scrape = prom.is_scrape(private_files.read(text, 4096) or b"")
     if not (starts_as_scrape or any(b"\n# TYPE " in block for block in _blocks(text))):
         return

@@ -34,9 +34,9 @@ from wktriage.request.code import CODE, COMMAND, RELEASE_URL
 from wktriage.request.request import (
     HOST_SETTINGS,
     KNOWN,
-    PLACES,
     TEXTS,
     UNCHECKED_PREFIXES,
+    UNPREFIXED_OPTIONS,
     Request,
     StackHost,
     from_dict,
@@ -221,7 +221,7 @@ def known_variables(
     """Return the variables of a request. Extra vars take precedence over the inventory."""
     found = {}
     for name in KNOWN:
-        variable = name if name in PLACES else f"wk_{name}"
+        variable = name if name in UNPREFIXED_OPTIONS else f"wk_{name}"
         if name in typed:
             found[name] = typed[name] if name in TEXTS else templar.template(typed[name])
         elif variable in task_vars:
@@ -269,7 +269,7 @@ def stack_options(typed: Mapping[str, Any]) -> dict[str, str]:
             continue
         if values:
             options[name] = " ".join(commands.line(option, value) for value in values)
-    names = (*sorted(PLACES), *HOST_SETTINGS, CODE, "port_offset", "cases_dir")
+    names = (*sorted(UNPREFIXED_OPTIONS), *HOST_SETTINGS, CODE, "port_offset", "cases_dir")
     variables = {
         name: "YOUR_BUILD_COMMAND" if name == COMMAND else typed[name]
         for name in names

@@ -10,7 +10,7 @@ from typing import Any
 from wktriage.core.commands import options, runnable
 from wktriage.core.terminal import visible
 from wktriage.redaction import redact_text
-from wktriage.report.text import screen
+from wktriage.report.text import terminal_output
 
 #: Keys of a task's result that may explain a failure, in the order to show them.
 CAUSE_KEYS = (
@@ -78,7 +78,7 @@ def message(result: Mapping[str, Any]) -> str:
 
 def width() -> int:
     """Return the columns to which text is wrapped."""
-    return min(screen.WIDTH, shutil.get_terminal_size((screen.WIDTH, 24)).columns)
+    return min(terminal_output.WIDTH, shutil.get_terminal_size((terminal_output.WIDTH, 24)).columns)
 
 
 def live(text: str, width: int) -> str:

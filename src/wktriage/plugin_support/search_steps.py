@@ -14,7 +14,7 @@ from wktriage.case.store import Case
 from wktriage.plugin_support.exit_codes import INCONCLUSIVE
 from wktriage.report.cases import case_page
 from wktriage.run.bench import Bench
-from wktriage.run.verdicts import judged_bundle
+from wktriage.run.verdicts import open_cached
 from wktriage.stack import drivers
 from wktriage.trials import engine, validity
 from wktriage.trials.search import Search
@@ -45,7 +45,7 @@ def _step(search: Search[Any], case: Case, last: Mapping[str, Any], began: float
     if trial is not None:
         names = [values["bundle_id"] for values in (last["run"], last["beside"]) if values]
         roots = [search.bench.runs_dir / bundle_id for bundle_id in names]
-        trial = engine.record(case, trial, [*map(judged_bundle, roots)], search.bench)
+        trial = engine.record(case, trial, [*map(open_cached, roots)], search.bench)
         again = f"is invalid and will be repeated: {trial.excluded}"
         say = [f"{each} {again if trial.excluded else 'is recorded'}" for each in names]
         stop = engine.too_disturbed(case, trial)

@@ -97,19 +97,19 @@ def altered(bundle: Bundle, verdict: Verdict) -> list[str]:
     Raises OSError if one can't be read.
     """
     files = [bundle.root / name for name in (SUMMARY, PAGE)]
-    foreign = {
+    untrusted = {
         file.name: private_files.read(file, _CAP)
         for file in files
         if (file.exists() or file.is_symlink()) and not written_here(file)
     }
     # A playbook's summary has no source lines, even if its page has.
     for source in (load(bundle.root, bundle, verdict), NO_SOURCE):
-        foreign = {
+        untrusted = {
             name: data
-            for name, data in foreign.items()
+            for name, data in untrusted.items()
             if data != _encoded((_page if name == PAGE else _summary)(bundle, verdict, (), source))
         }
-    return list(foreign)
+    return list(untrusted)
 
 
 def _or_saved(source: SourceCode, out: Path, bundle: Bundle, verdict: Verdict) -> SourceCode:

@@ -24,7 +24,7 @@ from wktriage.diagnosis.findings.summary import OLDEST_REFERENCE, REFERENCE
 from wktriage.diagnosis.text import clean, counted
 from wktriage.redaction import pseudonyms
 from wktriage.report import source, write_all
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 _LEVEL = 6
 """gzip's own default; Python's 9 is much slower for a few percent."""
@@ -82,7 +82,7 @@ def write(
         raise UsageError(
             f"the run differs from its manifest ({clean(bundle.mismatches[0])}): undo that first"
         )
-    original = judge(bundle)
+    original = analyze(bundle)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
         root = Path(temporary) / name_of(bundle)
         try:
@@ -93,7 +93,7 @@ def write(
                 _replace_ids(root, pseudonyms.Pseudonyms(key, _own_names(bundle)))
             manifest.reseal(root)
             copy = Bundle.open(root)
-            verdict = judge(copy)
+            verdict = analyze(copy)
             if _conclusion(verdict) != _conclusion(original):
                 raise UsageError(
                     "without its ids and secrets, this run would get another verdict: "
@@ -143,7 +143,7 @@ def _replace_ids(root: Path, names: pseudonyms.Pseudonyms) -> None:
         packed = file.endswith(".gz")
         (root / file).write_bytes(gzip.compress(data, _LEVEL, mtime=0) if packed else data)
         # Users choose the names of standalone files, such as alice7731.log.
-        if file.startswith((f"{layout.PASTED}/", f"{layout.SCRAPES}/")):
+        if file.startswith((f"{layout.STANDALONE}/", f"{layout.SCRAPES}/")):
             path = root / file
             path.rename(path.with_stem(names.text(path.stem)))
     (root / pseudonyms.NOTE_FILE).write_text(pseudonyms.NOTE + "\n")

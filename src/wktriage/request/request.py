@@ -118,7 +118,7 @@ LIMITS = (
 """Success criteria whose limits the user may override."""
 
 KNOWN = (*OTHER, *LIMITS, *KEYS)
-PLACES = frozenset(
+UNPREFIXED_OPTIONS = frozenset(
     {
         "data_root",
         "host_dir",

@@ -20,7 +20,7 @@ from wktriage.diagnosis.findings import comparison, summary
 from wktriage.diagnosis.text import show
 from wktriage.report.text import changes
 from wktriage.verdict.changes import document as changes_document
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 
 class Difference(msgspec.Struct, frozen=True):
@@ -61,7 +61,7 @@ def compare(one: Bundle, other: Bundle) -> Differences:
         changed = changes_document(
             comparison.compare([summary.summarize(one)], [summary.summarize(other)])
         )
-    verdicts = tuple(_verdicts(judge(one), judge(other)))
+    verdicts = tuple(_verdicts(analyze(one), analyze(other)))
     remarks = tuple(_remarks(left, right, inputs))
     return Differences(one.bundle_id, other.bundle_id, verdicts, inputs, refused, changed, remarks)
 

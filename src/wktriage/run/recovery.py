@@ -212,12 +212,12 @@ def _complete(paths: RunPaths) -> bool:
     # A bundle that the user has removed stays removed.
     if outdated := paths.bundle.is_dir() and _outdated(paths):
         make_bundle(paths)
-        _judge(paths.bundle)
+        _analyze(paths.bundle)
     close(paths)
     return outdated
 
 
-def _judge(bundle: Path) -> None:
+def _analyze(bundle: Path) -> None:
     verdict = verdict_of(bundle)
     verdict_files.write(bundle, verdict)
     report.write_all(Bundle.open(bundle), verdict, bundle)
@@ -241,7 +241,7 @@ def _finalise(paths: RunPaths, reason: str | None) -> Path:
         raise TriageError(f"{paths.work} has evidence, but no topology.json: move it away")
     close(paths)
     if evidence:
-        _judge(bundle)
+        _analyze(bundle)
     return bundle
 
 

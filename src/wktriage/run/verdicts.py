@@ -38,7 +38,7 @@ def cached_verdict(bundle: Path) -> Verdict:
         stored = private_files.read(file, _CAP)
         if stored and receipts.exists(file, state + stored):
             return verdict_files.decode(parse_object(stored), verdict_files.NAME)
-    fresh = (_judged if file.exists() else _judged_once)(bundle, state)
+    fresh = (_analyze if file.exists() else _analyze_cached)(bundle, state)
     receipts.keep(file, state + fresh)
     return verdict_files.decode(parse_object(fresh), verdict_files.NAME)
 
@@ -65,7 +65,7 @@ def _inputs(bundle: Path) -> bytes:
     return repr([_state(folder) for folder in (bundle, *RULES)]).encode()
 
 
-def judged_bundle(directory: Path) -> Bundle:
+def open_cached(directory: Path) -> Bundle:
     """Open a bundle, reusing any parsed evidence that this process still has in memory.
 
     Raises UsageError if the directory is not a bundle.
@@ -78,11 +78,11 @@ def _opened(directory: Path, _state: bytes) -> Bundle:
     return Bundle.open(directory)
 
 
-def _judged(bundle: Path, state: bytes) -> bytes:
-    return verdict_files.dump(classification.judge(_opened(bundle, state)))
+def _analyze(bundle: Path, state: bytes) -> bytes:
+    return verdict_files.dump(classification.analyze(_opened(bundle, state)))
 
 
-_judged_once = lru_cache(maxsize=8)(_judged)
+_analyze_cached = lru_cache(maxsize=8)(_analyze)
 """For recordings, which a search asks about several times in one step."""
 
 

@@ -101,7 +101,7 @@ class Bisect(Search[Options]):
             except BuildError as exc:
                 if exc.commit != found:
                     raise
-                case.keep(f"{SKIPPED}{found}.txt", exc.output)
+                case.write_evidence(f"{SKIPPED}{found}.txt", exc.output)
                 continue
             if isinstance(compared, Plan):
                 return compared

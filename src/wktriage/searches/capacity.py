@@ -25,11 +25,11 @@ from wktriage.report.cases import comment
 from wktriage.report.html import page
 from wktriage.request.load import P99
 from wktriage.request.options import LOAD, described
-from wktriage.run.verdicts import judged_bundle
+from wktriage.run.verdicts import open_cached
 from wktriage.trials import search, validity
 from wktriage.trials.designs import rates
 from wktriage.trials.engine import Plan
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 QUESTION = "Which message rate can the cluster sustain, and what is the bottleneck?"
 
@@ -47,7 +47,7 @@ class Options(search.Options, frozen=True):
     max_rate: Annotated[
         float, Meta(ge=1, le=1e7), described("The highest rate to try, in messages per second.")
     ] = 100_000
-    foreign_load: search.ForeignLoad = BACKGROUND_LOAD
+    foreign_load: search.BackgroundLoad = BACKGROUND_LOAD
 
 
 class FindCapacity(search.Search[Options]):
@@ -87,7 +87,7 @@ class FindCapacity(search.Search[Options]):
         return rates.supporting(case.document.counted.runs)
 
     def figures(self, case: Case) -> dict[str, Any]:
-        found = case.kept(NAME, Capacity) or Capacity(**self._search.asked)
+        found = case.read_evidence(NAME, Capacity) or Capacity(**self._search.asked)
         verdict = case.verdict if case.evidence(VERDICT).is_file() else None
         # The cluster's own limit is unknown if the load generator was the bottleneck.
         upper = found.upper if verdict and verdict["category"] != rates.CLIENT else None
@@ -101,10 +101,10 @@ class FindCapacity(search.Search[Options]):
 
 def _answer(case: Case, result: rates.Measurements) -> Answer:
     found = rates.with_stages(result)
-    case.keep(NAME, msgspec.json.format(msgspec.json.encode(found), indent=2))
+    case.write_evidence(NAME, msgspec.json.format(msgspec.json.encode(found), indent=2))
     lower, upper, failing = found.lower, found.upper, result.failing
     within = f"with a p99 under {show(found.p99, 's')}"
-    notes = _notes(found, result.foreign)
+    notes = _notes(found, result.background)
     if upper is None or failing is None:
         if lower is None:
             why = "The runs contradict each other, and no rate passed reliably."
@@ -117,12 +117,12 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
                 "maximum_carried", f"{why} To try higher rates, raise --max-rate.", details=notes
             )
         return Answer("no_answer", f"{why} No higher rate failed reliably.", details=notes)
-    failing = judged_bundle(failing.root)  # it has just been read for its own verdict
+    failing = open_cached(failing.root)  # it has just been read for its own verdict
     passing = result.passing if result.passing and is_lighter(result.passing, failing) else None
-    verdict = judge(failing, passing)
+    verdict = analyze(failing, passing)
     case.keep_verdict(verdict)
     text = page.render(failing, verdict, reference=passing)
-    case.keep(comment.PAGE, text.encode("utf-8", "backslashreplace"))
+    case.write_evidence(comment.PAGE, text.encode("utf-8", "backslashreplace"))
     headline = verdict["headline"]
     action = tuple(filter(None, [verdict["next_experiment"]["action"]]))
     details = (*_bottleneck(failing, verdict, lower, upper), *notes)
@@ -176,10 +176,10 @@ def _bottleneck(
     return texts
 
 
-def _notes(found: Capacity, foreign: float | None) -> tuple[str, ...]:
+def _notes(found: Capacity, background: float | None) -> tuple[str, ...]:
     notes = []
-    if foreign is not None and foreign > BACKGROUND_LOAD:
-        used = show(foreign, "share")
+    if background is not None and background > BACKGROUND_LOAD:
+        used = show(background, "share")
         notes.append(f"Other programs used {used} of a host's CPU during the first run.")
     if found.recovered is not None:
         notes.append(

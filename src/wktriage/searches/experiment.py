@@ -8,7 +8,7 @@ from wktriage.case.document import Answer, Run, experiment_series
 from wktriage.case.store import Case
 from wktriage.core.errors import UsageError
 from wktriage.report.cases import case_page, case_text
-from wktriage.report.text.screen import Row
+from wktriage.report.text.terminal_output import Row
 from wktriage.trials.designs import experiment
 from wktriage.trials.designs.hypothesis import Options
 from wktriage.trials.engine import Plan
@@ -71,13 +71,13 @@ class ExperimentSearch(Search[Options]):
         case.require_same(
             last.registration.inputs, experiment.digest(last.registration, self.bench)
         )
-        if (judged := last.judged) is not None:
-            if judged.outcome != "inconclusive":
+        if (evaluation := last.final_evaluation) is not None:
+            if evaluation.outcome != "inconclusive":
                 raise UsageError(
-                    f"The result of experiment {number} is {judged.outcome}, so it cannot be "
+                    f"The result of experiment {number} is {evaluation.outcome}, so it cannot be "
                     "extended. Start a new experiment."
                 )
-            pairs = self.options.repeats or judged.more_pairs
+            pairs = self.options.repeats or evaluation.more_pairs
             if pairs is None:
                 raise UsageError(
                     "The number of additional runs cannot be estimated. Add --repeats <pairs>."

@@ -43,7 +43,7 @@ from wktriage.trials.designs import call_site, experiment, hypothesis, sizes
 from wktriage.trials.engine import Plan
 from wktriage.trials.proposals import Part, Proposal, parts, proposals
 from wktriage.trials.search import Search
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 FIRST, REPEAT = "first", "repeat"
 """The series of the run that is investigated, and of the same run again."""
@@ -166,7 +166,7 @@ class Investigate(Search[Options]):
             return None if dry else Case.create(options.cases, question, subject)
         options.refuse(RECORDED - {"duration"})
         bundle = experiment.open_bundle(options.bundle, self.bench.runs_dir)
-        verdict = judge(bundle)
+        verdict = analyze(bundle)
         call_site.suspect(verdict, options.function)
         if dry:
             return None
@@ -204,7 +204,7 @@ class Investigate(Search[Options]):
                 "healthy", "The run is healthy: there is nothing to investigate.", (hint,)
             )
         if control is None:
-            then = verdict_text.next_step(judge(first.bundle.open(bench.runs_dir))).change
+            then = verdict_text.next_step(analyze(first.bundle.open(bench.runs_dir))).change
             return Answer("unclassified", "The run has no measured window.", (then,))
         if repeat is None:
             window = _longer(control, self._window(control))
@@ -252,7 +252,7 @@ class Investigate(Search[Options]):
     def _in_code(self, case: Case, control: Bundle, first: Run) -> Plan | Answer | None:
         """Test the call site that the verdict names; None if other causes must be tried."""
         if case.document.call_site is None:
-            verdict = judge(control)
+            verdict = analyze(control)
             if location := call_site.suspect(verdict, self.options.function):
                 call_site.register(case, control, verdict, location, self.bench)
         if case.document.call_site is None:
@@ -278,7 +278,7 @@ class Investigate(Search[Options]):
             if last.outcome == "supported":
                 cause = last.registration
                 return Answer("isolated", f"The cause is {cause.variable}. {cause.statement}")
-            pairs = last.judged.more_pairs if last.judged else None
+            pairs = last.final_evaluation.more_pairs if last.final_evaluation else None
             # Don't extend it if the user asked for too few runs to decide anything.
             if (
                 repeats < REPEATS
@@ -294,10 +294,10 @@ class Investigate(Search[Options]):
     ) -> Plan | Answer:
         extend = commands.line("wktriage", "experiment", extend=case.id)
         undecided = [
-            f"{counted(each.judged.more_pairs, 'more pair')} of runs would decide experiment "
-            f"{number}."
+            f"{counted(each.final_evaluation.more_pairs, 'more pair')} of runs "
+            f"would decide experiment {number}."
             for number, each in enumerate(case.experiments, 1)
-            if each.judged and each.judged.more_pairs
+            if each.final_evaluation and each.final_evaluation.more_pairs
         ]
         left_out = []
         for kind, _, found in _candidates(control):
@@ -426,7 +426,7 @@ def _control(case: Case, bench: Bench) -> Bundle | None:
 
 def _longer(control: Bundle, window: int) -> int:
     """Return the longer window that the verdict proposes for an unclassified run, if any."""
-    name = judge(control)["hypothesis"]["id"]
+    name = analyze(control)["hypothesis"]["id"]
     plan = knobs.hypotheses()[name].experiment if name in knobs.hypotheses() else None
     longer = plan.duration if isinstance(plan, knobs.StateChange) else None
     return longer or window

@@ -213,7 +213,10 @@ class Scale(Search[Options]):
             "counted": fit.counted,
             "unknown": fit.unknown,
             "findings": fit.findings,
-            "extrapolated": {"size": growth.at, "values": [growth.far(c) for c in fit.findings]},
+            "extrapolated": {
+                "size": growth.at,
+                "values": [growth.extrapolated(c) for c in fit.findings],
+            },
         }
 
 

@@ -169,7 +169,7 @@ class VerifyFix(Search[Options]):
 
     def _refs(self, case: Case) -> tuple[TestRun, str, str]:
         """Return the regression test on the base, and the commits of base and fix."""
-        before = case.kept(BASE_TEST, TestRun)
+        before = case.read_evidence(BASE_TEST, TestRun)
         if before is None:
             raise UsageError(
                 f"case {case.id}: no regression test has been run on the base yet. See wktriage "
@@ -181,12 +181,14 @@ class VerifyFix(Search[Options]):
     def _test(self, case: Case, before: TestRun, base: str, fix: str) -> str | None:
         """Return why test and diff don't prove the fix; None if they do."""
         repository = Path(self.bench.code(fix).repository)
-        after = case.kept(FIX_TEST, TestRun) if written_here(case.evidence(FIX_TEST)) else None
+        after = (
+            case.read_evidence(FIX_TEST, TestRun) if written_here(case.evidence(FIX_TEST)) else None
+        )
         wanted = fix, before.command, before.limit
         if after is None or (after.commit, after.command, after.limit) != wanted:
             self.bench.say(f"Testing the fix with: {clean(before.command)}")
             after = gotest.run(repository, fix, before.command, None, before.limit)
-            case.keep(FIX_TEST, msgspec.json.encode(after))
+            case.write_evidence(FIX_TEST, msgspec.json.encode(after))
         if problem := no_failure(before, self.options.because):
             return problem
         if after.result is not Result.PASSED:

@@ -47,15 +47,15 @@ def take(data_root: Path, nodes: Sequence[str], name: str) -> dict[str, Any]:
     if not total:
         raise UsageError(f"data_root {data_root} has no data: run once without data_snapshot")
     _fits(total, data_root)
-    beside = kept.with_name(f".{name}.part")
-    shutil.rmtree(beside, ignore_errors=True)
-    beside.mkdir(parents=True)
+    partial_copy = kept.with_name(f".{name}.part")
+    shutil.rmtree(partial_copy, ignore_errors=True)
+    partial_copy.mkdir(parents=True)
     try:
-        facts = {"name": name, "sha256": _copy(data_root, beside, nodes), "bytes": total}
-        (beside / FACTS).write_text(json.dumps(facts) + "\n")
-        beside.rename(kept)
+        facts = {"name": name, "sha256": _copy(data_root, partial_copy, nodes), "bytes": total}
+        (partial_copy / FACTS).write_text(json.dumps(facts) + "\n")
+        partial_copy.rename(kept)
     finally:
-        shutil.rmtree(beside, ignore_errors=True)
+        shutil.rmtree(partial_copy, ignore_errors=True)
     return facts
 
 

@@ -18,7 +18,7 @@ from wktriage.diagnosis.findings.evidence import Compared, Total
 from wktriage.diagnosis.text import clean, show
 from wktriage.profiles.changes import FunctionChange
 from wktriage.report.cases import comment
-from wktriage.run.verdicts import cached_verdict, judged_bundle
+from wktriage.run.verdicts import cached_verdict, open_cached
 from wktriage.trials.decisions import costs, waits
 from wktriage.trials.decisions.costs import Pairs
 from wktriage.verdict.changes import TITLES, short
@@ -51,7 +51,7 @@ def publish(
             for row in rows
         ]
     if opened := [run.bundle.unchanged(runs_dir) for pair in pairs for run in pair]:
-        base, head = (judged_bundle(bundle.root) for bundle in opened[-2:])
+        base, head = (open_cached(bundle.root) for bundle in opened[-2:])
         last = base, head, cached_verdict(head.root)
     comment.write(case, answer, method, rows, last)
     return tuple(rows)
@@ -81,7 +81,7 @@ def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
 
 def _opened(run: Run, runs_dir: Path) -> Bundle:
     """Open a run, with the profiles and traces that this process has already read of it."""
-    return judged_bundle(run.bundle.unchanged(runs_dir).root)
+    return open_cached(run.bundle.unchanged(runs_dir).root)
 
 
 def _compared(pairs: Pairs, runs_dir: Path) -> Compared:

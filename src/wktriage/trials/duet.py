@@ -33,7 +33,7 @@ SHARED = frozenset({"storage_commit", "host"})
 """Components that both stacks would compete for."""
 
 
-def beside(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
+def on_second_stack(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
     """Return the extra vars of a run, moved to the second stack.
 
     Raises UsageError, and BuildError: its binaries are part of what is checked, so they are built.

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.comparability import differing, fingerprint_of, other_class
+from wktriage.bundle.comparability import differing, fingerprint_of, incompatibilities
 from wktriage.bundle.readers.jsonl import number
 from wktriage.case.document import LIMITS, TAIL, WEAK, Answer, Rules, Run, Series, Trial
 from wktriage.case.registration import BundleRef, Side, Snapshot, TamperedError, Variable, parse
@@ -102,7 +102,7 @@ def schedule(case: Case, plan: Plan, bench: Bench) -> tuple[Trial, list[dict[str
     """
     snapshot = {"data_snapshot": plan.rules.snapshot.name} if plan.rules.snapshot else {}
     runs = [bench.named({**values, **snapshot}) for values in plan.runs.values()]
-    runs[1:] = [duet.beside(bench, values) for values in runs[1:]]
+    runs[1:] = [duet.on_second_stack(bench, values) for values in runs[1:]]
     if case.document.foreign:
         for values in runs:
             node_settings.require_trusted(values.get("node_env") or {}, bench.node_env)
@@ -193,7 +193,7 @@ def too_disturbed(case: Case, trial: Trial) -> Answer | None:
 
 def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Run:
     shown = {name: signal["value"] for name, signal in verdict["signals"].items()}
-    category, flaw = verdict["category"], validity.worst_flaw(verdict)
+    category, invalid_reason = verdict["category"], validity.why_invalid(verdict)
     # Missing evidence and a slow load generator say nothing about the servers.
     measured = category not in (ABSTAIN, "client_bottleneck")
     # A failure must count, because a build that drops deliveries would look cheap. High latency on
@@ -201,9 +201,16 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
     failed = shown.get("run_failed") or category not in (HEALTHY, "local_capacity")
     failure = verdict["headline"] if measured and failed else None
     # A CPU-saturated host explains errors, but not lost deliveries.
-    lost = flaw and flaw.kind == "lost_deliveries" and category == "local_capacity"
-    if measured and (lost or not failed) and flaw and flaw.kind != "missing_evidence":
-        failure = f"It {flaw.text}."
+    lost = (
+        invalid_reason and invalid_reason.kind == "lost_deliveries" and category == "local_capacity"
+    )
+    if (
+        measured
+        and (lost or not failed)
+        and invalid_reason
+        and invalid_reason.kind != "missing_evidence"
+    ):
+        failure = f"It {invalid_reason.text}."
     values = {name: number(shown.get(name)) for name in KEPT} if measured else {}
     sends = (values.get("sent_rate") or 0.0) * (number(shown.get("window_seconds")) or 0.0)
     if (number(shown.get("channel_metadata_created")) or 0.0) > sends / 100:
@@ -214,7 +221,7 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
         measured, failure = result.tri is not Tri.UNKNOWN, seen if result.tri is Tri.NO else None
     # An invalid run cannot meet an expectation. For example, a crashed cluster also has zero
     # receive errors.
-    measured &= flaw is None or failure is not None
+    measured &= invalid_reason is None or failure is not None
     counters = (name for name in LIMITS if name.startswith("cost_"))
     idle = {
         name: Metrics.from_bundle(bundle).idle_rate(sources()[name].family) for name in counters
@@ -227,7 +234,7 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
         values={name: value for name, value in values.items() if value is not None},
         idle={name: rate for name, rate in idle.items() if rate},
         stops={stop["id"]: stop["text"] for stop in verdict["hard_stops"]},
-        flaw=flaw,
+        flaw=invalid_reason,
     )
 
 
@@ -246,7 +253,7 @@ def check_inputs(
     paths = [path for path in fingerprint.compare(then, now) if path not in varied]
     if fingerprint.same_binaries(then, now) is False:
         paths.append("binaries")
-    wrong = {*differing(paths, then["inputs"], now["inputs"]), *other_class(then, now)}
+    wrong = {*differing(paths, then["inputs"], now["inputs"]), *incompatibilities(then, now)}
     if variable is not None:
         wrong ^= {variable.fingerprint_input}
         commits = then["inputs"].get("git_revision"), now["inputs"].get("git_revision")

@@ -16,14 +16,14 @@ from wktriage.case.store import Case
 from wktriage.core.paths import work_dir
 from wktriage.redaction import HIDDEN, Redactor, redact_text
 from wktriage.report.cases import case_text
-from wktriage.report.text.screen import Row
+from wktriage.report.text.terminal_output import Row
 from wktriage.request import code as codes
 from wktriage.request.options import LOAD, RunOptions, described
 from wktriage.run.bench import Bench
 from wktriage.trials.duet import Schedule
 from wktriage.trials.engine import Plan
 
-ForeignLoad = Annotated[
+BackgroundLoad = Annotated[
     float,
     Meta(gt=0, lt=1),
     described("The share of the CPU that other programs may use when runs are sequential."),
@@ -61,7 +61,7 @@ class ComparisonOptions(Options, frozen=True):
         Annotated[int, Meta(ge=1, le=100)] | None, described("The number of runs on each side.")
     ] = None
     schedule: Annotated[Schedule, described("Whether both sides run at the same time.")] = "auto"
-    foreign_load: ForeignLoad = BACKGROUND_LOAD
+    foreign_load: BackgroundLoad = BACKGROUND_LOAD
 
     def subject(
         self, bench: Bench, search: str, base: str = "", head: str = "", **more: Any

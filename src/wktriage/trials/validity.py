@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from wktriage.bundle.readers.jsonl import number
-from wktriage.case.document import Answer, Flaw, Run, Trial
+from wktriage.case.document import Answer, InvalidReason, Run, Trial
 from wktriage.core.categories import ABSTAIN
 from wktriage.diagnosis.decision.symptom import CAPACITY, MISCOUNTS
 from wktriage.diagnosis.document import Verdict
@@ -48,44 +48,48 @@ def value(verdict: Verdict, signal: str) -> float | None:
     return number(verdict["signals"][signal]["value"]) if signal in verdict["signals"] else None
 
 
-def worst_flaw(verdict: Verdict) -> Flaw | None:
+def why_invalid(verdict: Verdict) -> InvalidReason | None:
     """Return the worst flaw of a run; None if it can support a passing answer."""
     category, signals = verdict["category"], verdict["signals"]
     if category == NEVER_RAN:
-        return Flaw("crash", "did not start")
+        return InvalidReason("crash", "did not start")
     if queries.signal(verdict, "fault_took_effect"):
-        return _flaw_after_fault(verdict)
+        return _why_invalid_after_fault(verdict)
     crashes = (signals[name] for name in _CRASHES if name in signals)
     if any(each["value"] or any(each.get("nodes", {}).values()) for each in crashes):
-        return Flaw("crash", "had a node that panicked, exited or restarted")
+        return InvalidReason("crash", "had a node that panicked, exited or restarted")
     sends, receives, answers = (
         value(verdict, name) or 0 for name in ("send_errors", "recv_errors", "sendack_errors")
     )
     if errors := round(max(sends, answers) + receives):
-        return Flaw("errors", f"had {counted(errors, 'error')}")
+        return InvalidReason("errors", f"had {counted(errors, 'error')}")
     if anomaly := _anomaly(verdict):
         return anomaly
     if category in _FAILING:
-        return Flaw("errors", "lost messages or connections")
+        return InvalidReason("errors", "lost messages or connections")
     for verb, signal in (("lost", LOST), ("repeated", REPEATED)):
         if share := value(verdict, signal):
-            return Flaw("lost_deliveries", f"{verb} {rough_percent(share)} of its deliveries")
+            return InvalidReason(
+                "lost_deliveries", f"{verb} {rough_percent(share)} of its deliveries"
+            )
     if category == "delivery_path" or _LOST.intersection(verdict["symptom"]["signs"]):
-        return Flaw("lost_deliveries", "did not deliver all messages")
-    return Flaw("missing_evidence", "lacks evidence") if _lacks_evidence(verdict) else None
+        return InvalidReason("lost_deliveries", "did not deliver all messages")
+    return InvalidReason("missing_evidence", "lacks evidence") if _lacks_evidence(verdict) else None
 
 
-def _anomaly(verdict: Verdict) -> Flaw | None:
+def _anomaly(verdict: Verdict) -> InvalidReason | None:
     found = (name for name in ANOMALIES if value(verdict, name))
-    return next((Flaw("lost_deliveries", f"had {title(name)}") for name in found), None)
+    return next((InvalidReason("lost_deliveries", f"had {title(name)}") for name in found), None)
 
 
-def _flaw_after_fault(verdict: Verdict) -> Flaw | None:
+def _why_invalid_after_fault(verdict: Verdict) -> InvalidReason | None:
     """Return why a run with a requested fault is invalid. Errors and slow recovery are allowed."""
     if verdict["component"] == "node_process":
-        return Flaw("crash", "had a node that crashed apart from the requested fault")
+        return InvalidReason("crash", "had a node that crashed apart from the requested fault")
     lacking = verdict["category"] == ABSTAIN
-    return _anomaly(verdict) or (Flaw("missing_evidence", "lacks evidence") if lacking else None)
+    return _anomaly(verdict) or (
+        InvalidReason("missing_evidence", "lacks evidence") if lacking else None
+    )
 
 
 def _lacks_evidence(verdict: Verdict) -> bool:
@@ -112,10 +116,14 @@ def checked(answer: Answer, supporting: Iterable[Run], trials: Iterable[Trial]) 
     if why := first(supporting):
         then = "Triage that run with `wktriage open`, and start again with a new --case <id>."
         return Answer(UNUSABLE, f"No answer. {why}", (then,))
-    flawed = [run for trial in trials if not trial.disturbed for run in trial.runs if run.flaw]
-    told = " ".join((answer.why, *answer.details))
-    if not flawed or (len(flawed) == 1 and flawed[0].bundle.bundle_id in told):
+    invalid_runs = [
+        run for trial in trials if not trial.disturbed for run in trial.runs if run.flaw
+    ]
+    answer_text = " ".join((answer.why, *answer.details))
+    if not invalid_runs or (
+        len(invalid_runs) == 1 and invalid_runs[0].bundle.bundle_id in answer_text
+    ):
         return answer
-    others = f" {counted(len(flawed) - 1, 'earlier run')} also failed or lacked evidence."
-    text = f"{first(flawed[-1:])}{others if flawed[1:] else ''}"
+    others = f" {counted(len(invalid_runs) - 1, 'earlier run')} also failed or lacked evidence."
+    text = f"{first(invalid_runs[-1:])}{others if invalid_runs[1:] else ''}"
     return replace(answer, details=(*answer.details, text))

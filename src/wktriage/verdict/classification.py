@@ -21,7 +21,7 @@ from wktriage.diagnosis.document import HardStop, Measurement, Verdict, WorthFix
 from wktriage.diagnosis.reading import Reading, read
 from wktriage.diagnosis.text import clean, worded
 from wktriage.verdict import changes, critical_path
-from wktriage.verdict.wording import advice, deliveries, explanation, findings, gate, pasted
+from wktriage.verdict.wording import advice, deliveries, explanation, findings, gate, standalone
 from wktriage.verdict.wording.sentences import criteria, stated_value
 
 SCHEMA_VERSION: Final = 2
@@ -32,7 +32,7 @@ MISMATCHES_LISTED = 20
 """Maximum number of differences from the manifest that a verdict lists."""
 
 
-def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
+def analyze(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
     """Return the verdict of a bundle. A ``reference`` replaces the one that the bundle has."""
     reading = read(bundle, reference)
     decision, observed = reading.decision, reading.decision.observed
@@ -48,7 +48,7 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
     success = symptom.all_criteria(signal_set, inputs.scenario_of(bundle).success)
     locations = explanation.code_locations(decision)
     if isinstance(bundle, StandaloneFiles):
-        asked, unknown, answer = [], [], pasted.answer(reading, proposed)
+        asked, unknown, answer = [], [], standalone.answer(reading, proposed)
     else:
         asked = criteria(success, signal_set, signals.catalogue())
         unknown = explanation.unknowns(decision)
@@ -124,7 +124,7 @@ def judge(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
 
 def verdict_of(path: Path) -> Verdict:
     """Return the verdict of the bundle at ``path``. Raises UsageError if it is not a bundle."""
-    return judge(Bundle.open(path))
+    return analyze(Bundle.open(path))
 
 
 # -- parts of a verdict ---------------------------------------------------------------------------

@@ -8,7 +8,7 @@ from wktriage.core.model import Value
 from wktriage.diagnosis.document import (
     CheckedCause,
     CodeLocation,
-    PastedHypothesis,
+    StandaloneHypothesis,
     Verdict,
     WorthFixing,
 )
@@ -21,13 +21,13 @@ def signal(verdict: Verdict, name: str) -> Value:
 
 
 def is_standalone(verdict: Verdict) -> bool:
-    """Return whether a verdict is about pasted logs, dumps or profiles, and not about a run."""
-    return verdict["hypothesis"]["id"] in list(PastedHypothesis)
+    """Return whether a verdict is about standalone logs, dumps or profiles, and not about a run."""
+    return verdict["hypothesis"]["id"] in list(StandaloneHypothesis)
 
 
-def pasted_crash(verdict: Verdict) -> bool:
+def has_standalone_crash(verdict: Verdict) -> bool:
     """Return whether standalone files show a crash. That is a problem, even without a category."""
-    return verdict["hypothesis"]["id"] == PastedHypothesis.CRASH
+    return verdict["hypothesis"]["id"] == StandaloneHypothesis.CRASH
 
 
 def cause(verdict: Verdict) -> CodeLocation | None:

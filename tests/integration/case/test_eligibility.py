@@ -62,7 +62,7 @@ def event(action: str, test: str | None = None, **more: str) -> str:
         (["\x00\xff", "{" * 50_000, '{"Action": 3}', "[]", "null"], "NO_SUCH_TEST", ()),
     ],
 )
-def test_what_go_said(events: list[str], result: str, tests: tuple[str, ...]) -> None:
+def test_the_output_of_go(events: list[str], result: str, tests: tuple[str, ...]) -> None:
     assert gotest.read_events("\n".join(events))[:2] == (Result[result], tests)
 
 
@@ -109,7 +109,7 @@ def test_one_other_result_in_five_is_flaky(
     assert gotest.run(checkout, "base", COMMAND).result is Result.FLAKY
 
 
-def test_without_go_it_is_said(checkout: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_go_it_is_reported(checkout: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(gotest.shutil, "which", lambda name: None)
     with pytest.raises(InfraError, match="go is not on PATH"):
         gotest.run(checkout, "base", COMMAND)

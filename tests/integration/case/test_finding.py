@@ -85,6 +85,6 @@ def test_hostile_text_opens_no_section_and_no_tag(case: Case) -> None:
 
 
 def test_a_verdict_of_an_older_version_is_refused(case: Case) -> None:
-    case.keep(store.VERDICT, b'{"schema_version": 1, "category": "healthy"}')
+    case.write_evidence(store.VERDICT, b'{"schema_version": 1, "category": "healthy"}')
     with pytest.raises(UsageError, match=store.VERDICT):
         finding.section_of(case)

@@ -39,9 +39,9 @@ def test_prune_never_removes_what_a_case_or_a_baseline_reference_needs(lab: Lab)
     for day, name in enumerate(("baseline", "old", "new"), start=1):
         shelved(runs, name, f"2099-11-0{day}T00:00:00Z", "baseline" if name == "new" else None)
     words = ["runs", "prune", "--keep", "1", "--runs-dir", str(runs), "--cases-dir", str(cases)]
-    told = CliRunner().invoke(group, [*words, "--dry-run"]).output
-    assert "would remove old" in told.splitlines()
-    assert {"control", "baseline"} <= set(re.findall(r"^kept (\S+):", told, re.MULTILINE))
+    message = CliRunner().invoke(group, [*words, "--dry-run"]).output
+    assert "would remove old" in message.splitlines()
+    assert {"control", "baseline"} <= set(re.findall(r"^kept (\S+):", message, re.MULTILINE))
     assert (runs / "old").is_dir()
     done = CliRunner().invoke(group, words)
     assert done.exit_code == 0, done.output
@@ -212,7 +212,7 @@ def test_a_run_is_asked_for_again_as_it_was(
         ({}, {"users": "5"}, "leave it out"),
     ],
 )
-def test_what_cannot_be_done_again_is_said(
+def test_what_cannot_be_done_again_is_reported(
     lab: Lab, inputs: dict[str, Any], asked: dict[str, Any], says: str
 ) -> None:
     lab.inputs |= inputs
@@ -231,7 +231,7 @@ def test_an_experiment_takes_no_unknown_setting_from_its_control(lab: Lab) -> No
 
 
 def test_a_run_done_again_is_compared_with_the_old_one(lab: Lab) -> None:
-    lab.monkeypatch.setattr(differences, "judge", lab.judge)
+    lab.monkeypatch.setattr(differences, "analyze", lab.analyze)
     old = lab.control()
     same = lab.play("reproduce", bundle=str(old.root))
     assert (same["outcome"], same["ending"]["exit_code"]) == ("agree", 0)

@@ -121,16 +121,16 @@ def ending(
 ) -> tuple[dict[str, Any], list[str]]:
     """Play a search; return its ending and its bad runs. ``bad`` gets a run's number from 1."""
     lab, asked = prepared(name, lab, request)
-    judge = lab.judge
+    analyze = lab.analyze
 
     def spoiled(bundle: Bundle) -> Verdict:
-        verdict: Any = judge(bundle)
+        verdict: Any = analyze(bundle)
         ran = [run["bundle_id"] for run in lab.ran]
         parts = bad(ran.index(bundle.bundle_id) + 1) if bundle.bundle_id in ran else {}
         both = {k: verdict[k] | v if isinstance(v, dict) else v for k, v in parts.items()}
         return verdict_with(**{**verdict, **both}) if parts else verdict
 
-    lab.monkeypatch.setattr(lab, "judge", spoiled)
+    lab.monkeypatch.setattr(lab, "analyze", spoiled)
     ended = lab.play(name, **asked)["ending"]
     return ended, [run["bundle_id"] for n, run in enumerate(lab.ran, 1) if bad(n)]
 

@@ -12,7 +12,7 @@ from tests.support import experimentlab
 from tests.support.capacitylab import LOAD, Cluster, Passes, cluster_in, step, stepped
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import binaries as binaries
-from tests.support.screens import assert_answer_snapshot
+from tests.support.snapshots import assert_answer_snapshot
 
 from wktriage.case.capacity import Capacity, RatePoint
 from wktriage.core.errors import UsageError

@@ -185,9 +185,9 @@ def test_where_only_the_working_tree_differs_its_files_are_named(tmp_path: Path)
     (tmp_path / "checkout" / "main.go").write_text("package other")
     inputs = {"git_revision": revision, "git_diff_sha256": code.CLEAN_DIFF}
     now = {**inputs, "git_diff_sha256": "another"}
-    said = validation.other_code({"inputs": inputs}, now, str(tmp_path / "checkout"))
-    assert "main.go" in said
-    assert "git checkout" not in said
+    output = validation.other_code({"inputs": inputs}, now, str(tmp_path / "checkout"))
+    assert "main.go" in output
+    assert "git checkout" not in output
 
 
 def test_a_run_on_another_stack_is_not_taken(lab: Lab) -> None:
@@ -306,12 +306,12 @@ def test_a_case_is_private_and_stays_in_its_directory(tmp_path: Path) -> None:
     cases, outside = tmp_path / "cases", tmp_path / "outside"
     case, second = (Case.create(cases, "Why ../is it slow?", Subject()) for _ in range(2))
     assert sorted(cases.iterdir()) == [case.directory, second.directory]
-    case.keep("a.txt", b"a")
+    case.write_evidence("a.txt", b"a")
     assert not any(path.stat().st_mode & 0o077 for path in cases.rglob("*"))
     outside.mkdir()
     (second.directory / "evidence").symlink_to(outside)
     with pytest.raises(TriageError):
-        second.keep("a.txt", b"a")
+        second.write_evidence("a.txt", b"a")
     with pytest.raises(UsageError):
         Case.create(cases, "Why?", Subject(), "../outside")
     assert list(outside.iterdir()) == []

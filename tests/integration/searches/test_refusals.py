@@ -146,7 +146,7 @@ def test_one_bundle_never_allows_a_code_change(
     # A case comes to the same result.
     case = Case.create(lab.root, "Why?", Subject())
     verdict = {**VERDICT, "category": category, "component": component, "confidence": confidence}
-    case.keep("verdict.json", json.dumps(verdict_with(**verdict)).encode())
+    case.write_evidence("verdict.json", json.dumps(verdict_with(**verdict)).encode())
     condition = eligible(case, {})[0]
     assert (condition.met, component in condition.text) == (named, named)
 

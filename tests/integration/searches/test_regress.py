@@ -14,7 +14,7 @@ from tests.support.experimentlab import Lab, StandIn
 from tests.support.experimentlab import lab as lab
 from tests.support.processfakes import here
 from tests.support.repositories import commit, git
-from tests.support.screens import assert_answer_snapshot
+from tests.support.snapshots import assert_answer_snapshot
 
 from wktriage.case.document import DELIVERY, LATENCY, LIMITS, TAIL, WaitChange
 from wktriage.case.registration import TamperedError
@@ -145,17 +145,17 @@ def test_a_wait_that_two_pairs_show_decides_on_a_new_machine(lab: Lab, schedule:
 
 
 def test_the_lead_is_shown_once_after_the_first_pair(lab: Lab) -> None:
-    take, said = search_steps.take, []
+    take, output = search_steps.take, []
 
     def recording(*arguments: Any, **options: Any) -> dict[str, Any]:
         result = take(*arguments, **options)
-        said.append("the lead" in result.get("say", ()))
+        output.append("the lead" in result.get("say", ()))
         return result
 
     lab.monkeypatch.setattr(changes, "lead", lambda *_: ("the lead",))
     lab.monkeypatch.setattr(search_steps, "take", recording)
     regress(lab, known=False)
-    assert said == [False, True] + [False] * (len(said) - 2)
+    assert output == [False, True] + [False] * (len(output) - 2)
 
 
 def test_the_sides_have_their_own_stacks_and_swap_them(lab: Lab) -> None:
@@ -204,7 +204,7 @@ def test_a_run_is_built_before_it_is_moved_to_the_second_stack(tmp_path: Path) -
     host = StackHost("localhost", "127.0.0.1", True, settings={"wk_benchmark_host": True})
     bench = Bench("processes", True, tmp_path, (host,), stack)
     values = {**stack, "scenario": "smoke-default", "code": "HEAD", "counters": True}
-    assert duet.beside(bench, values)["port_offset"] == duet.PORT_OFFSET
+    assert duet.on_second_stack(bench, values)["port_offset"] == duet.PORT_OFFSET
 
 
 def test_one_failed_run_is_never_the_same(lab: Lab) -> None:

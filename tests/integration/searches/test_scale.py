@@ -12,9 +12,9 @@ from tests.support.citations import verify_citation
 from tests.support.experimentlab import Lab
 from tests.support.experimentlab import lab as lab
 from tests.support.growthlab import LOOP_LINE, Cluster, Load, Server
-from tests.support.screens import assert_answer_snapshot
 from tests.support.searchfakes import Repository
 from tests.support.searchfakes import repository as repository
+from tests.support.snapshots import assert_answer_snapshot
 
 from wktriage.bundle.bundle import Bundle
 from wktriage.case import eligibility, gotest

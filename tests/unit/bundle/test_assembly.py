@@ -125,7 +125,7 @@ def test_refused_run_says_so(tmp_path: Path) -> None:
     assert {c["host"] for c in made["collectors"]} == {"controller"}
 
 
-def test_rows_that_break_their_schema_are_said(tmp_path: Path) -> None:
+def test_rows_that_break_their_schema_are_reported(tmp_path: Path) -> None:
     run = Run(tmp_path, "a")
     tar = packed(tmp_path, "a", lead=True, **{"evidence/cluster.jsonl": '{"sample_time": 5}\n'})
     made = run.make({"a": tar})

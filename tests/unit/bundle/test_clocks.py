@@ -58,7 +58,7 @@ def test_what_is_less_than_known_is_not_corrected() -> None:
         (None, reading(0, 0.1), None),
     ],
 )
-def test_a_clock_that_was_set_is_told_from_drift_and_doubt(
+def test_a_clock_that_was_set_is_distinguished_from_drift_and_doubt(
     before: dict[str, Any] | None, after: dict[str, Any] | None, step: float | None
 ) -> None:
     assert documents.step(before, after) == step

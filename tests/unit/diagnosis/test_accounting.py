@@ -222,7 +222,7 @@ def test_a_restart_leaves_no_account() -> None:
     assert account_for(Cluster().set([40], "2", started=35).cuts(), LOAD, Delays()) is None
 
 
-def test_members_that_the_load_keeps_offline_are_owed_nothing() -> None:
+def test_members_that_the_load_keeps_offline_expect_nothing() -> None:
     groups = Traffic(users=300, person_rate=0, group_rate=120, members=60, online=6)
     cluster = Cluster().add(recipients=54 * 40)
     assert found(cluster.account(groups)) == []

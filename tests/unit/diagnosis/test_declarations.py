@@ -63,7 +63,7 @@ def refused(error: type[TriageError], load: Callable[[], object]) -> str:
 
 
 @pytest.mark.parametrize(
-    ("file", "change", "place", "told"),
+    ("file", "change", "place", "message"),
     [
         (
             "scenarios/custom.yml",
@@ -146,16 +146,16 @@ def refused(error: type[TriageError], load: Callable[[], object]) -> str:
     ],
 )
 def test_project_data_is_checked_whole(
-    project: Path, file: str, change: Change, place: str, told: str
+    project: Path, file: str, change: Change, place: str, message: str
 ) -> None:
     document = yaml.safe_load((project / file).read_text("utf-8"))
     change(document)
     (project / file).write_text(yaml.safe_dump(document))
-    said = refused(
+    output = refused(
         UsageError, lambda: check_project_data(project, project / "knobs", project / "causes")
     )
-    assert said.startswith(f"{project / file}: " + (f"at {place}: " if place else ""))
-    assert told in said
+    assert output.startswith(f"{project / file}: " + (f"at {place}: " if place else ""))
+    assert message in output
 
 
 def test_labels_survive_being_written_and_the_former_name_of_nodes_is_read(tmp_path: Path) -> None:
@@ -168,7 +168,7 @@ def test_labels_survive_being_written_and_the_former_name_of_nodes_is_read(tmp_p
 
 
 @pytest.mark.parametrize(
-    ("change", "place", "told"),
+    ("change", "place", "message"),
     [
         (put("node:1", "targets"), "/targets", "did you mean 'nodes:1'?"),
         (put("puase", "inject", 0, "verb"), "", "did you mean 'pause'?"),
@@ -183,41 +183,41 @@ def test_labels_survive_being_written_and_the_former_name_of_nodes_is_read(tmp_p
     ],
 )
 def test_faults_are_checked(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: Change, place: str, told: str
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: Change, place: str, message: str
 ) -> None:
     document = yaml.safe_load((PROJECT / "tools" / "faults" / "pause-node.yml").read_text("utf-8"))
     change(document)
     monkeypatch.setattr(faults, "FAULTS", tmp_path)
     file = tmp_path / "pause-node.yml"
     file.write_text(yaml.safe_dump(document))
-    said = refused(UsageError, lambda: faults.load("pause-node"))
-    assert said.startswith(f"{file}: " + (f"at {place}: " if place else ""))
-    assert told in said
+    output = refused(UsageError, lambda: faults.load("pause-node"))
+    assert output.startswith(f"{file}: " + (f"at {place}: " if place else ""))
+    assert message in output
 
 
 @pytest.mark.parametrize(
-    ("change", "place", "told"),
+    ("change", "place", "message"),
     [
         (renamed("node", "nodes"), "", "unknown key 'node'; did you mean 'nodes'?"),
         (put(["sned_path"], "also_ok"), "/also_ok/0", "did you mean 'send_path'?"),
     ],
 )
 def test_labels_are_checked_row_by_row(
-    project: Path, change: Change, place: str, told: str
+    project: Path, change: Change, place: str, message: str
 ) -> None:
     file = project / "incidents" / "labels.jsonl"
     rows = [json.loads(line) for line in file.read_text("utf-8").splitlines()]
     change(rows[2])
     file.write_text("".join(json.dumps(row) + "\n" for row in rows))
-    said = refused(
+    output = refused(
         UsageError, lambda: check_project_data(project, project / "knobs", project / "causes")
     )
-    assert said.startswith(f"{file}:3: " + (f"at {place}: " if place else ""))
-    assert told in said
+    assert output.startswith(f"{file}:3: " + (f"at {place}: " if place else ""))
+    assert message in output
 
 
 @pytest.mark.parametrize(
-    ("change", "place", "told"),
+    ("change", "place", "message"),
     [
         (renamed("data_rot", "data_root"), "", "unknown key 'data_rot'; did you mean 'data_root'?"),
         (
@@ -228,14 +228,14 @@ def test_labels_are_checked_row_by_row(
         (put("", "driver"), "/driver", "'' is not text like"),
     ],
 )
-def test_topologies_are_checked(tmp_path: Path, change: Change, place: str, told: str) -> None:
+def test_topologies_are_checked(tmp_path: Path, change: Change, place: str, message: str) -> None:
     document = json.loads(json.dumps(sample().as_dict()))
     change(document)
     file = tmp_path / "topology.json"
     file.write_text(json.dumps(document))
-    said = refused(InfraError, lambda: topologies.load(file))
-    assert said.startswith(f"{file}: " + (f"at {place}: " if place else ""))
-    assert told in said
+    output = refused(InfraError, lambda: topologies.load(file))
+    assert output.startswith(f"{file}: " + (f"at {place}: " if place else ""))
+    assert message in output
 
 
 JSON = st.recursive(
@@ -265,13 +265,13 @@ class Outer(Declared, frozen=True):
 
 @given(JSON)
 def test_whatever_a_file_holds_is_either_as_declared_or_one_error(document: object) -> None:
-    told = "file.yml: "
+    message = "file.yml: "
     try:
         convert(document, Outer, "file.yml")
     except UsageError as exc:
-        told = str(exc)
-    assert told.startswith("file.yml: ")
-    assert "`" not in told
+        message = str(exc)
+    assert message.startswith("file.yml: ")
+    assert "`" not in message
 
 
 @given(st.text("abcxyz-", min_size=1, max_size=6), st.integers(-3, 0))

@@ -166,8 +166,8 @@ WORKING = {"node_exited": False, "node_standstill_ratio": 0, "node_cpu_cores": 0
 def test_category_cause_and_nodes(
     changes: dict[str, Any], node2: dict[str, Any], expected: str
 ) -> None:
-    said = diagnose(run({"wk-node2": node2}, **changes))
-    found = " ".join([said.category, element(said), *said.nodes])
+    output = diagnose(run({"wk-node2": node2}, **changes))
+    found = " ".join([output.category, element(output), *output.nodes])
     assert found.startswith(expected)
     assert " " not in expected or found == expected
 
@@ -246,8 +246,8 @@ def test_a_full_host_fails_no_sends_while_they_are_fast() -> None:
 
 
 def test_what_holds_for_every_node_names_none() -> None:
-    said = diagnose(run({node: {"node_exited": True} for node in NODES}, **FAILING))
-    assert (element(said), said.nodes) == ("exited", ())
+    output = diagnose(run({node: {"node_exited": True} for node in NODES}, **FAILING))
+    assert (element(output), output.nodes) == ("exited", ())
     # A host that one element burns is not at fault.
     collecting = {node: {"node_gc_headroom": 0.016} for node in NODES}
     assert element(diagnose(run(collecting, **FULL))) == "garbage_collector"
@@ -258,8 +258,8 @@ def test_every_node_beyond_the_gap_is_named() -> None:
     slow = {
         n: {"storage_commit_mean": r / 500, "storage_commit_vs_peers": r} for n, r in ratios.items()
     }
-    said = diagnose(run(slow, storage_commit_mean=0.1, commit_vs_push=20, **FAILING, **SLOW))
-    assert said.nodes == ("wk-node2", "wk-node3")
+    output = diagnose(run(slow, storage_commit_mean=0.1, commit_vs_push=20, **FAILING, **SLOW))
+    assert output.nodes == ("wk-node2", "wk-node3")
 
 
 def test_what_began_after_the_symptom_is_not_its_cause() -> None:
@@ -292,9 +292,9 @@ def signals_of(found: SignalSet) -> dict[str, Any]:
 
 def test_the_stage_is_named_where_no_cause_fits() -> None:
     quick = APPEND | {"local_store_mean": 0.02, "quorum_wait_mean": 0.001}
-    said = diagnose(run(**HALF, **quick, **SLOW))
-    assert (element(said), said.category) == ("", "server_hot_path")
-    assert said.stage == "append_pool"
+    output = diagnose(run(**HALF, **quick, **SLOW))
+    assert (element(output), output.category) == ("", "server_hot_path")
+    assert output.stage == "append_pool"
 
 
 # -- sentences ------------------------------------------------------------------------------------
@@ -303,12 +303,12 @@ def test_the_stage_is_named_where_no_cause_fits() -> None:
 def test_evidence_is_text_and_never_a_template() -> None:
     found = SignalSet(signals.catalogue())
     found.add(Signal("sendack_error_class", "string", "{send_errors} {{ 7 * 7 }}\x1b[31m\nred"))
-    said = SentenceContext(found).sentence("class {{ sendack_error_class }}")
-    assert said is not None
-    assert said.text == "class {send_errors} {{ 7 * 7 }} [31m red"
+    output = SentenceContext(found).sentence("class {{ sendack_error_class }}")
+    assert output is not None
+    assert output.text == "class {send_errors} {{ 7 * 7 }} [31m red"
 
 
-def test_a_sentence_with_an_unknown_figure_is_not_said() -> None:
+def test_a_sentence_with_an_unknown_figure_is_not_reported() -> None:
     found = signal_set({"send_errors": 1, "recv_errors": 0, "push_errors": None})
     assert [
         SentenceContext(found).sentence(text) is None
@@ -361,8 +361,8 @@ def test_a_figure_is_that_of_the_node_at_fault_which_shows_it_most() -> None:
     nodes = {
         n: {"node_throttled_ratio": share} for n, share in zip(NODES, (0.9, 0.4, 0.6), strict=True)
     }
-    said = SentenceContext(signal_set({}, nodes), NODES[1:]).sentence(
+    output = SentenceContext(signal_set({}, nodes), NODES[1:]).sentence(
         "{{ nodes }} {{ was }} throttled {{ node_throttled_ratio }}"
     )
-    assert said is not None
-    assert said.text == "wk-node2 and wk-node3 were throttled 60 %"
+    assert output is not None
+    assert output.text == "wk-node2 and wk-node3 were throttled 60 %"

@@ -15,7 +15,7 @@ from tests.support.experimentlab import INPUTS, VERDICT, Lab, bundle, changed, r
 from tests.support.experimentlab import lab as lab
 
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.comparability import other_class
+from wktriage.bundle.comparability import incompatibilities
 from wktriage.case import eligibility as case_eligibility
 from wktriage.case.registration import TamperedError
 from wktriage.core.model import Citation, Signal
@@ -82,7 +82,7 @@ def run_rejected(lab: Lab, *, treatment: bool = False, inputs: Any = INPUTS, **f
 
 
 def not_compared(lab: Lab, data: Sequence[int | None], mode: str | None = "clean") -> bool:
-    lab.monkeypatch.setattr(differences, "judge", lab.judge)
+    lab.monkeypatch.setattr(differences, "analyze", lab.analyze)
     lab.seen |= {"0": {"sent_rate": 10}, "1": {"sent_rate": 20}}
     inputs = {**INPUTS, "mode": mode}
     runs = (
@@ -361,8 +361,8 @@ def test_a_failure_on_old_data_asks_for_a_clean_run(
 
 def test_a_build_with_coverage_counters_is_only_compared_with_its_like() -> None:
     plain, counting = ({"inputs": INPUTS, "derived": {"counters": on}} for on in (False, True))
-    assert other_class(plain, counting)["counters"]
-    assert other_class(counting, counting) == {}
+    assert incompatibilities(plain, counting)["counters"]
+    assert incompatibilities(counting, counting) == {}
 
 
 @pytest.mark.parametrize("level", ["code", "stage"])

@@ -13,7 +13,7 @@ from tests.support.verdictfakes import verdict_with
 
 from wktriage.diagnosis.decision import requirements
 from wktriage.report.text.verdict_text import IMPACTS, impact
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 START, END = 40, 100
 
@@ -52,7 +52,7 @@ def attached(root: Path, down: Mapping[str, range], **started: float) -> Scenari
     ],
 )
 def test_nodes_that_do_not_answer_are_the_verdict(tmp_path: Path, down: dict[str, range]) -> None:
-    verdict = judge(attached(tmp_path, down).bundle())
+    verdict = analyze(attached(tmp_path, down).bundle())
     assert verdict["category"] == ("send_path" if down else "healthy")
     assert [node for node in NODES if node in verdict["headline"]] == list(down)
     assert verdict["nodes"] == (list(down) if len(down) < len(NODES) else [])
@@ -62,7 +62,7 @@ def test_nodes_that_do_not_answer_are_the_verdict(tmp_path: Path, down: dict[str
 def test_a_node_without_metrics_is_not_known_to_be_healthy(tmp_path: Path) -> None:
     cluster = attached(tmp_path, {})
     cluster.without += ("metrics/node2.prom",)
-    verdict = judge(cluster.bundle())
+    verdict = analyze(cluster.bundle())
     assert (verdict["category"], impact(verdict)) == ("insufficient_evidence", "unknown")
     assert "wk-node2" in verdict["reasons"][0]["text"]
 
@@ -80,14 +80,14 @@ def test_a_node_without_metrics_is_not_known_to_be_healthy(tmp_path: Path) -> No
 def test_a_restart_shortly_before_the_window(
     tmp_path: Path, started: dict[str, float], category: str
 ) -> None:
-    assert judge(attached(tmp_path, {}, **started).bundle())["category"] == category
+    assert analyze(attached(tmp_path, {}, **started).bundle())["category"] == category
 
 
 def test_every_restart_of_a_crash_loop_is_counted(tmp_path: Path) -> None:
     def container(node: str, second: int) -> dict[str, Any]:
         return {"started_at": at(second // 15 * 15)} if node == "wk-node2" else {}
 
-    verdict = judge(Scenario(tmp_path, resource=container).bundle())
+    verdict = analyze(Scenario(tmp_path, resource=container).bundle())
     assert verdict["signals"]["node_restarts"]["nodes"]["wk-node2"] == 4
     assert "4" in verdict["headline"].split()
 
@@ -104,7 +104,7 @@ def test_a_pause_from_before_the_window_is_not_dated(tmp_path: Path) -> None:
     assert {(s.value, s.since) for s in signals.per_node("node_paused").values()} == {(True, None)}
 
 
-def test_a_node_of_an_older_cluster_is_not_said_to_have_never_started(tmp_path: Path) -> None:
+def test_a_node_of_an_older_cluster_is_not_reported_to_have_never_started(tmp_path: Path) -> None:
     run = Scenario(tmp_path, sent=lambda s: 900 + s, scrape=lambda _node, _when: None)
     run.without = ("health.jsonl",)
     assert run.signals().value("node_never_up", "wk-node1") is None
@@ -120,12 +120,12 @@ def test_a_required_check_that_never_ran_has_not_passed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(requirements.REQUIRED, "attached", {"gate_files"})
-    assert judge(attached(tmp_path, {}).bundle())["category"] == "insufficient_evidence"
+    assert analyze(attached(tmp_path, {}).bundle())["category"] == "insufficient_evidence"
 
 
 @pytest.mark.parametrize("client", [{}, {"verifying_client": True}])
 def test_the_next_look_keeps_the_verifying_client(tmp_path: Path, client: dict[str, bool]) -> None:
     cluster = attached(tmp_path, {"wk-node2": range(101)})
     cluster.files["fingerprint.json"]["inputs"]["verification"] = client
-    command = judge(cluster.bundle())["next_experiment"]["command"]
+    command = analyze(cluster.bundle())["next_experiment"]["command"]
     assert ("--verifying-client" in command) == bool(client)

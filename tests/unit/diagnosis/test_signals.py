@@ -23,9 +23,9 @@ from wktriage.bundle.readers.status import Sample
 from wktriage.bundle.readers.usage import Busy, UsageSample
 from wktriage.core.model import Signal, SignalSet
 from wktriage.diagnosis.signals import catalogue, compute
-from wktriage.diagnosis.signals.context import beside
+from wktriage.diagnosis.signals.context import peer_values
 from wktriage.diagnosis.signals.traffic import steps
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 PAUSED = Path(__file__).parents[2] / "fixtures" / "signals" / "paused"
 NO = [False, False, False]
@@ -517,16 +517,16 @@ def clocks(*steps: float | None) -> dict[str, Any]:
         ),
     ],
 )
-def test_what_disturbed_the_run_is_said(
+def test_what_disturbed_the_run_is_reported(
     tmp_path: Path, files: dict[str, Any], expected: dict[str, Any], unknown: str
 ) -> None:
     spread = THREE_HOSTS | {"files": THREE_HOSTS["files"] | files}
     check(Scenario(tmp_path, **spread).signals(), expected)
     names = ("hosts_lost", "clock_step", "profiled_in_window_seconds")
-    rows = judge(Bundle.open(tmp_path))["unknown"]
-    said = [row["what"] for row in rows if row["signal"] in names]
-    assert len(said) == bool(unknown)
-    assert unknown in "".join(said)
+    rows = analyze(Bundle.open(tmp_path))["unknown"]
+    output = [row["what"] for row in rows if row["signal"] in names]
+    assert len(output) == bool(unknown)
+    assert unknown in "".join(output)
 
 
 def test_a_reader_that_trips_leaves_the_others_standing(
@@ -592,8 +592,8 @@ def test_a_step_is_as_long_as_the_simulator_made_it(
 @given(st.dictionaries(st.sampled_from("abcdefg"), st.integers(0, 5).map(float), min_size=2))
 def test_nodes_are_compared_with_all_others(values: dict[str, float]) -> None:
     rest = {name: [v for n, v in values.items() if n != name] for name in values}
-    assert beside(values) == {name: median(others) for name, others in rest.items()}
-    assert beside(values, best=True) == {name: min(others) for name, others in rest.items()}
+    assert peer_values(values) == {name: median(others) for name, others in rest.items()}
+    assert peer_values(values, best=True) == {name: min(others) for name, others in rest.items()}
 
 
 @given(

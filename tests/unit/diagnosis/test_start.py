@@ -16,7 +16,7 @@ from tests.support.recorded import NODES, Scenario, at
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 NODE, SIM = "wk-node2", "wk-sim"
 TOML = """\
@@ -75,14 +75,14 @@ def verdict(
     metrics = {"go_goroutines": 100.0} if name == SIM else None
     Scenario(root, scrape=lambda _node, _when: metrics, files=recorded | files).build()
     bundle = Bundle.open(root)
-    judged = judge(bundle)
-    for citation in judged["reasons"][0]["citations"]:
+    analyzed = analyze(bundle)
+    for citation in analyzed["reasons"][0]["citations"]:
         assert verify_citation(bundle, Citation(**citation)) is None
-    return judged
+    return analyzed
 
 
-def cause(judged: Verdict) -> str:
-    return next((row["element"] for row in judged["causes"] if row["result"] == "cause"), "")
+def cause(analyzed: Verdict) -> str:
+    return next((row["element"] for row in analyzed["causes"] if row["result"] == "cause"), "")
 
 
 @pytest.mark.parametrize(
@@ -119,12 +119,12 @@ def cause(judged: Verdict) -> str:
 def test_last_words_lead_to_the_line_of_the_configuration(
     name: str, words: str, setting: str, line: int, tmp_path: Path
 ) -> None:
-    judged = verdict(tmp_path, name, f"Starting\n{words}\n{ENDED}" * 2 + "Starting\n")
-    assert judged["category"] == "baseline_health"
-    assert judged["nodes"] == [name] * (name != SIM)
-    assert words in judged["headline"]
-    assert f"{setting} in {SOURCES[name]}" in str(judged["next_experiment"]["action"])
-    cited = {c["file"].split("/")[0]: c["line"] for c in judged["reasons"][0]["citations"]}
+    analyzed = verdict(tmp_path, name, f"Starting\n{words}\n{ENDED}" * 2 + "Starting\n")
+    assert analyzed["category"] == "baseline_health"
+    assert analyzed["nodes"] == [name] * (name != SIM)
+    assert words in analyzed["headline"]
+    assert f"{setting} in {SOURCES[name]}" in str(analyzed["next_experiment"]["action"])
+    cited = {c["file"].split("/")[0]: c["line"] for c in analyzed["reasons"][0]["citations"]}
     assert (cited["logs"], cited["config"]) == (5, line)
 
 
@@ -144,9 +144,9 @@ def test_a_variable_that_stops_a_node_is_taken_away(
 
 def test_nodes_that_were_not_started_yet_did_not_go_down(tmp_path: Path) -> None:
     log = "line 44: field cool_down not found in type devsim.TrafficConfig\n" + ENDED
-    judged = verdict(tmp_path, SIM, log)
-    assert "traffic.cool_down" in judged["headline"]
-    assert judged["nodes"] == []
+    analyzed = verdict(tmp_path, SIM, log)
+    assert "traffic.cool_down" in analyzed["headline"]
+    assert analyzed["nodes"] == []
 
 
 def test_a_container_is_quoted_from_a_life_that_ended(tmp_path: Path) -> None:
@@ -160,9 +160,9 @@ def test_a_container_is_quoted_from_a_life_that_ended(tmp_path: Path) -> None:
 
 
 def test_a_node_that_is_killed_did_not_choose_its_last_words(tmp_path: Path) -> None:
-    judged = verdict(tmp_path, NODE, "Starting\nwktriage: pid 7 ended with status -9\n")
-    assert "signal 9" in judged["headline"]
-    assert not any(c["file"].startswith("config/") for c in judged["reasons"][0]["citations"])
+    analyzed = verdict(tmp_path, NODE, "Starting\nwktriage: pid 7 ended with status -9\n")
+    assert "signal 9" in analyzed["headline"]
+    assert not any(c["file"].startswith("config/") for c in analyzed["reasons"][0]["citations"])
 
 
 @pytest.mark.parametrize("exits", [(3,), (30, 61)])
@@ -175,12 +175,12 @@ def test_old_data_stays_the_cause_if_a_clean_run_starts(tmp_path: Path) -> None:
         "fingerprint.json": {"observed": {"data_bytes_at_start": 100}},
         "references/clean-twin.json": {"passed": True},
     }
-    judged = verdict(tmp_path, NODE, f"corrupt log\n{ENDED}", **files)
-    assert (judged["category"], judged["nodes"]) == ("history_sensitive", [NODE])
-    assert "corrupt log" in judged["reasons"][0]["text"]
+    analyzed = verdict(tmp_path, NODE, f"corrupt log\n{ENDED}", **files)
+    assert (analyzed["category"], analyzed["nodes"]) == ("history_sensitive", [NODE])
+    assert "corrupt log" in analyzed["reasons"][0]["text"]
 
 
 def test_no_command_from_the_evidence_reaches_the_next_step(tmp_path: Path) -> None:
     files: dict[str, Any] = {"fingerprint.json": {"derived": {"config_sources": {NODE: "$(id)"}}}}
-    judged = verdict(tmp_path, NODE, f"run $(id) for api.listen_addr\n{ENDED}", **files)
-    assert "$(" not in str(judged["next_experiment"])
+    analyzed = verdict(tmp_path, NODE, f"run $(id) for api.listen_addr\n{ENDED}", **files)
+    assert "$(" not in str(analyzed["next_experiment"])

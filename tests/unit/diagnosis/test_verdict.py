@@ -19,7 +19,7 @@ from wktriage.diagnosis.advice.inputs import RunInputs
 from wktriage.diagnosis.advice.settings import Setting
 from wktriage.diagnosis.verdict_files import decode, dump, write
 from wktriage.request import knobs, scenarios
-from wktriage.verdict.classification import judge, verdict_of
+from wktriage.verdict.classification import analyze, verdict_of
 from wktriage.verdict.wording import advice
 from wktriage.verdict.wording.sentences import SentenceContext
 
@@ -118,7 +118,7 @@ def test_command_keeps_what_the_run_was_and_nothing_that_ansible_would_template(
 
 @pytest.mark.parametrize("name", sorted(knobs.hypotheses()))
 @pytest.mark.parametrize("nodes", [(), ("wk-node1", "wk-node2")])
-def test_every_hypothesis_can_be_said_of_any_nodes(name: str, nodes: tuple[str, ...]) -> None:
+def test_every_hypothesis_can_be_reported_of_any_nodes(name: str, nodes: tuple[str, ...]) -> None:
     run = RunInputs("person-hotpath", WORKLOAD | {"group_channels": 0}, "clean", 60)
     run = replace(run, refused=("WK_X",) if name == "refused_setting" else ())
     suspects = {
@@ -164,16 +164,18 @@ def test_a_setting_with_a_path_to_the_symptom_is_suspected_first() -> None:
 
 
 def test_a_workload_that_is_not_the_scenarios_own_is_suspected_as_settings_are() -> None:
-    told = differing("smoke-default", {"concurrency": 1, "group_members": 20}, {FLUSH: "400ms"})
+    message = differing("smoke-default", {"concurrency": 1, "group_members": 20}, {FLUSH: "400ms"})
     way = {"client", "storage_commit"}
-    named = settings.suspects(told, "client", way)
+    named = settings.suspects(message, "client", way)
     # Group members act on deliveries, which have no part in it.
     assert [s.name for s in named] == ["concurrency", FLUSH]
-    assert [s.name for s in settings.suspects(told, "node_process", way, by_load=False)] == [FLUSH]
+    assert [s.name for s in settings.suspects(message, "node_process", way, by_load=False)] == [
+        FLUSH
+    ]
     run = RunInputs("smoke-default", {"concurrency": 1}, "clean", 60, bundle="b-1")
     failed = signals_of_run(achieved_rate_ratio=0.4)
-    said = propose("raise_concurrency", run, SentenceContext(failed), named[0], failed)
-    assert [said[1][key] for key in ("variable", "from", "to")] == ["concurrency", 1, 128]
+    output = propose("raise_concurrency", run, SentenceContext(failed), named[0], failed)
+    assert [output[1][key] for key in ("variable", "from", "to")] == ["concurrency", 1, 128]
 
 
 def test_the_setting_is_taken_away_before_anything_else_is_tried() -> None:
@@ -206,8 +208,8 @@ def test_what_a_person_must_do_says_how_it_is_checked() -> None:
 
 def test_one_bundle_never_makes_code_eligible() -> None:
     for confidence, unmet in ((0.9, "experiments"), (0.4, "named_failure_mode")):
-        said = advice.eligibility("send_path", "slot_raft", confidence, ["wk-node1"])
-        assert (said["eligible"], said["first_unmet"]) == (False, unmet)
+        output = advice.eligibility("send_path", "slot_raft", confidence, ["wk-node1"])
+        assert (output["eligible"], output["first_unmet"]) == (False, unmet)
 
 
 # -- bundles --------------------------------------------------------------------------------------
@@ -224,16 +226,16 @@ def write_bundle(root: Path, **baseline: Any) -> Path:
 
 
 def test_failed_baseline_is_the_verdict_with_its_own_words(tmp_path: Path) -> None:
-    told = {"headline": "The host is {{ full }}.", "hypothesis": "unpause"}
+    message = {"headline": "The host is {{ full }}.", "hypothesis": "unpause"}
     where = {"category": "send_path", "component": "slot_raft", "nodes": ["wk-node2"]}
     verdict = verdict_of(
-        write_bundle(tmp_path / "b", bundle_id="earlier-run", healthy=False, **where, **told)
+        write_bundle(tmp_path / "b", bundle_id="earlier-run", healthy=False, **where, **message)
     )
     assert verdict["category"] == "baseline_health"
     assert (verdict["component"], verdict["nodes"]) == ("slot_raft", ["wk-node2"])
     assert "earlier-run" in " ".join(r["text"] for r in verdict["reasons"])
     assert "baseline_failed" in [s["id"] for s in verdict["hard_stops"]]
-    assert verdict["headline"].endswith(told["headline"])
+    assert verdict["headline"].endswith(message["headline"])
     assert "docker unpause wk-node2" in (verdict["next_experiment"]["action"] or "")
 
 
@@ -261,8 +263,8 @@ def test_expectation_is_one_that_the_run_does_not_satisfy() -> None:
 
 def test_what_differs_from_the_shipped_configuration_is_listed() -> None:
     own = {"concurrency": 128, "rate": "1/s"}
-    told = differing("smoke-default", own, {FLUSH: "400ms", "WK_GATEWAY_SEND_TIMEOUT": "5s"})
-    assert [(s.name, s.value, s.shipped) for s in told] == [
+    message = differing("smoke-default", own, {FLUSH: "400ms", "WK_GATEWAY_SEND_TIMEOUT": "5s"})
+    assert [(s.name, s.value, s.shipped) for s in message] == [
         (FLUSH, "400ms", "1ms"),
         ("rate", "1/s", "0.25/s"),
     ]
@@ -285,7 +287,7 @@ def test_empty_bundle_abstains_and_is_written_alike_anywhere(tmp_path: Path) -> 
     assert not write(root, verdict_of(root))
     first = (root / "verdict.json").read_bytes()
     assert dump(decode(json.loads(first), "it")) == first
-    verdict = judge(Bundle.open(copy))
+    verdict = analyze(Bundle.open(copy))
     assert dump(verdict) == first
     assert verdict["category"] == "insufficient_evidence"
     assert verdict["unknown"]

@@ -85,7 +85,7 @@ def test_bundle_has_one_top_directory_and_a_new_target(tmp_path: Path) -> None:
         archive.unpack_bundle(one, tmp_path / "out")
 
 
-def test_a_flipped_byte_anywhere_is_told_in_words(tmp_path: Path) -> None:
+def test_a_flipped_byte_anywhere_is_reported_in_words(tmp_path: Path) -> None:
     members = [(tarfile.TarInfo(f"a/{n}"), bytes([n]) * 900) for n in range(4)]
     plain = lzma.decompress(make(tmp_path / "a.tar.xz", *members).read_bytes())
     for wrap in (bytes, lzma.compress, gzip.compress, bz2.compress):

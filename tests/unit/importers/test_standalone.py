@@ -20,7 +20,7 @@ from wktriage.profiles import dumps, top
 
 
 def files_of(*paths: Path) -> dict[str, int]:
-    with archive.gathered(paths) as folder:
+    with archive.open_input(paths) as folder:
         bundle = Bundle.open(folder)
         return {file: bundle.size(file) for file in bundle.texts}
 

@@ -51,7 +51,7 @@ def test_unknown_incident_gets_a_suggestion(project: Path) -> None:
         library.find_incident(project / "incidents", "madeup")
 
 
-def test_shared_incidents_get_title_and_baseline_from_beside(tmp_path: Path) -> None:
+def test_shared_incidents_get_title_and_baseline_from_adjacent_files(tmp_path: Path) -> None:
     shared = tmp_path / "shared"
     shared.mkdir()
     row = {"bundle": "p01", "label": "send_path", "fault": "paused", "scenario": "smoke-small"}

@@ -66,7 +66,7 @@ def asking() -> Process:
     return node
 
 
-def test_a_wait_for_a_result_is_what_the_helper_did_and_not_a_sleep_beside_it() -> None:
+def test_a_wait_for_a_result_is_what_the_helper_did_and_not_a_sleep_next_to_it() -> None:
     node = asking()
     node.wait(HELPER, 0, 11, "main.loop", by=HANDLER)
     node.wait(HELPER, 13, 18, "main.collect main.loop")

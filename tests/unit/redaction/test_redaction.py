@@ -217,7 +217,7 @@ CUT = (
 
 
 @pytest.mark.parametrize("text", CUT)
-def test_a_value_that_was_cut_hides_nothing_beside_it(text: str, tmp_path: Path) -> None:
+def test_a_value_that_was_cut_hides_nothing_next_to_it(text: str, tmp_path: Path) -> None:
     row = {"seq": 7, "status": {"last_error": text, "send_errors": 4, "state": "running"}}
     fields = {"event": "gateway.send_failed", "errorClass": "timeout"}
     line = f"2026-01-01 10:00:00.000\tWARN\t[api]\ta.go:1\t{text!r}\t{json.dumps(fields)}"
@@ -355,7 +355,7 @@ def test_hostile_lines_take_linear_time(size: int) -> None:
     assert not {part: s for part, s in spent.items() if s[1] > min(10, 8 * s[0] + 0.25)}
 
 
-def test_what_stands_beside_a_secret_stays() -> None:
+def test_what_stands_next_to_a_secret_stays() -> None:
     log = redaction.redact_text
     assert log("a token=x1y2 uid=u1") == "a token=REDACTED uid=u1"
     assert log("?access_token=x1&uid=u1") == "?access_token=REDACTED&uid=u1"

@@ -15,11 +15,11 @@ from wktriage.cli import main, playbooks
 from wktriage.cli.ansible import PlaybookOutcome
 from wktriage.core.errors import InfraError, TriageError
 from wktriage.diagnosis.findings.evidence import call_sites
-from wktriage.importers.archive import gathered
+from wktriage.importers.archive import open_input
 from wktriage.profiles.waiting import Activity
 from wktriage.report.html import cited_lines, evidence, flames, page, plots
 from wktriage.report.text import breakdown, verdict_text
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 REASONS = (Path(__file__).parents[2] / "fixtures/go-wait-reasons.txt").read_text().splitlines()
 CALLS = [(reason, "runtime.gopark") for reason in REASONS if not reason.startswith("#")]
@@ -41,10 +41,10 @@ def test_a_dump_with_every_wait_reason_gets_its_page(
 ) -> None:
     monkeypatch.setattr(flames, "GROUPS_SHOWN", len(CALLS))
     (tmp_path / "dump.txt").write_text("".join(goroutine(n, *c) for n, c in enumerate(CALLS, 1)))
-    with gathered([tmp_path]) as folder:
+    with open_input([tmp_path]) as folder:
         bundle = Bundle.open(folder)
         assert {place.activity for place in call_sites(bundle)} == set(get_args(Activity))
-        assert page.render(bundle, judge(bundle)).count('<details class="group">') == len(CALLS)
+        assert page.render(bundle, analyze(bundle)).count('<details class="group">') == len(CALLS)
 
 
 def broken(*_args: object, **_keywords: object) -> None:
@@ -66,7 +66,7 @@ def test_a_part_that_fails_is_shown_as_failed_and_costs_no_other(
     owner: object, name: str, failed: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     bundle = Scenario(tmp_path).bundle()
-    verdict = judge(bundle)
+    verdict = analyze(bundle)
     monkeypatch.setattr(owner, name, broken)
     with pytest.warns(page.PartFailed):
         text = page.render(bundle, verdict)

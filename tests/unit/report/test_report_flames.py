@@ -12,7 +12,7 @@ from tests.support.recorded import Scenario
 
 from wktriage.profiles.stacks import Frame, Stack
 from wktriage.report.html import flames, page, plots
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 
 def measured(calls: dict[str, float], factor: float | None = 1, nodes: int = 3) -> flames.Measured:
@@ -65,7 +65,7 @@ def test_hostile_names_stay_text_and_lose_their_secrets(tmp_path: Path) -> None:
     (tmp_path / "pprof").mkdir()
     (tmp_path / "pprof" / "node1-cpu.pb.gz").write_bytes(cpu)
     bundle = run.bundle()
-    verdict = dict(judge(bundle))
+    verdict = dict(analyze(bundle))
     assert "evil" in json.dumps(flames.read(bundle, verdict, None)["graphs"])
     text = page.render(bundle, verdict)
     for harm in ("<img src=x", "\x1b", "\u202e", "\\u202e", secret):

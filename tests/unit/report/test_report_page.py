@@ -17,12 +17,12 @@ from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.report import rendering
 from wktriage.report.html import evidence, page, plots
 from wktriage.report.text import breakdown
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 
 def rendered(bundle: Path) -> str:
     opened = Bundle.open(bundle)
-    return page.render(opened, judge(opened))
+    return page.render(opened, analyze(opened))
 
 
 def test_unknown_is_never_shown_as_well(tmp_path: Path) -> None:
@@ -30,8 +30,8 @@ def test_unknown_is_never_shown_as_well(tmp_path: Path) -> None:
     text = rendered(tmp_path)
     assert "The logs hold none" not in text
     assert text.count("<dd>unknown</dd>") >= 3
-    for said in ("Logs: not recorded", "Collectors: not recorded", "Fingerprint: not recorded"):
-        assert said in text
+    for output in ("Logs: not recorded", "Collectors: not recorded", "Fingerprint: not recorded"):
+        assert output in text
 
 
 def test_long_runs_keep_peaks_and_gaps_in_few_points() -> None:

@@ -42,7 +42,7 @@ def test_workload_becomes_the_simulators_variables() -> None:
 
 
 @pytest.mark.parametrize(
-    ("change", "told"),
+    ("change", "message"),
     [
         ({"users": 0}, "users: expected a whole number >= 1"),
         ({"users": 10, "person_channels": 100}, "needs 200 users"),
@@ -56,6 +56,6 @@ def test_workload_becomes_the_simulators_variables() -> None:
         ({"person_channels": 0}, "no channels"),
     ],
 )
-def test_what_the_simulator_refuses_is_refused_before(change: dict[str, Any], told: str) -> None:
-    with pytest.raises(UsageError, match=told):
+def test_what_the_simulator_refuses_is_refused_before(change: dict[str, Any], message: str) -> None:
+    with pytest.raises(UsageError, match=message):
         scenarios.effective_workload("custom", CUSTOM | change)

@@ -16,21 +16,21 @@ from wktriage.core.errors import UsageError
 from wktriage.run import baseline
 from wktriage.run.baseline import find_baseline, find_twin
 
-Judge = Callable[[Path], Mapping[str, Any]]
+Analyze = Callable[[Path], Mapping[str, Any]]
 
 
-def look(runs: Path, judge: Judge = lambda _: HEALTHY, **stack: Any) -> Path | None:
+def look(runs: Path, analyze: Analyze = lambda _: HEALTHY, **stack: Any) -> Path | None:
     with (
-        mock.patch.object(baseline, "cached_verdict", judge),
+        mock.patch.object(baseline, "cached_verdict", analyze),
         mock.patch("time.time", return_value=NOW),
     ):
         found = find_baseline(runs, {**STACK, **stack})
     return found and found[0]
 
 
-def twin(runs: Path, judge: Judge = lambda _: HEALTHY) -> Path | None:
+def twin(runs: Path, analyze: Analyze = lambda _: HEALTHY) -> Path | None:
     with (
-        mock.patch.object(baseline, "cached_verdict", judge),
+        mock.patch.object(baseline, "cached_verdict", analyze),
         mock.patch("time.time", return_value=NOW),
     ):
         found = find_twin(runs, INPUTS, "sha256:a")
@@ -67,12 +67,12 @@ def test_the_newest_one_is_taken(tmp_path: Path) -> None:
     older, newest = bundle(tmp_path, "10"), bundle(tmp_path)
     assert look(tmp_path) == twin(tmp_path) == newest
 
-    def judge(path: Path) -> Mapping[str, Any]:
+    def analyze(path: Path) -> Mapping[str, Any]:
         if path == newest:
             raise UsageError("torn")
         return HEALTHY
 
-    assert (look(tmp_path, judge), twin(tmp_path, judge)) == (None, older)
+    assert (look(tmp_path, analyze), twin(tmp_path, analyze)) == (None, older)
 
 
 @pytest.mark.parametrize("changes", [{"complete": False}, {"interrupted": "by the user"}])

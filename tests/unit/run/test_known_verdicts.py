@@ -15,18 +15,18 @@ from wktriage.run import verdicts
 @pytest.mark.parametrize(
     "changed", ["run/verdict.json", "run/status.jsonl", "run/added.log", "rules/cause.yml"]
 )
-def test_a_run_is_judged_once_until_something_changes(
+def test_a_run_is_analyzed_once_until_something_changes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, changed: str
 ) -> None:
     run, failed = tmp_path / "run", verdict_with(category="send_path")
     for file in (run / "status.jsonl", tmp_path / "rules/cause.yml"):
         file.parent.mkdir()
         file.touch()
-    judge = mock.Mock(return_value=failed)
-    monkeypatch.setattr(verdicts.classification, "judge", judge)
+    analyze = mock.Mock(return_value=failed)
+    monkeypatch.setattr(verdicts.classification, "analyze", analyze)
     monkeypatch.setattr(verdicts, "RULES", [tmp_path / "rules"])
     monkeypatch.setattr(verdicts.receipts, "cache_dir", lambda: tmp_path / "cache")
     verdict_files.write(run, verdicts.cached_verdict(run))
-    assert (verdicts.cached_verdict(run), judge.call_count) == (failed, 1)
+    assert (verdicts.cached_verdict(run), analyze.call_count) == (failed, 1)
     (tmp_path / changed).write_bytes(verdict_files.dump(verdict_with(category="healthy")))
-    assert (verdicts.cached_verdict(run), judge.call_count) == (failed, 2)
+    assert (verdicts.cached_verdict(run), analyze.call_count) == (failed, 2)

@@ -41,8 +41,8 @@ def test_the_baseline_differs_in_workload_and_not_in_stack(asked: Request) -> No
     assert made.bundle_id != asked.bundle_id
     assert not made.keep_stack
     assert made.data_root == asked.data_root
-    beside = planning.baseline_request(replace(asked, mode="accumulated"))
-    assert Path(beside.data_root).parent == Path(asked.data_root)
+    second = planning.baseline_request(replace(asked, mode="accumulated"))
+    assert Path(second.data_root).parent == Path(asked.data_root)
 
 
 def test_every_run_has_its_own_users(asked: Request) -> None:

@@ -31,7 +31,7 @@ DISK = {
 }
 
 
-def judged(request: Request, taken: dict[str, str]) -> Findings:
+def run_checks(request: Request, taken: dict[str, str]) -> Findings:
     found, driver = Findings(), ComposeDriver()
     engine = wk_host_probe.docker(**driver.docker(request), ports_taken=bool(taken))
     driver.preflight(request, {"localhost": {"taken": taken, "docker": engine}}, found)
@@ -40,7 +40,7 @@ def judged(request: Request, taken: dict[str, str]) -> Findings:
 
 def compose(docker: FakeDocker, build: str = "auto", **taken: str) -> Findings:
     request = asks(docker.checkout, stack_build=build)
-    return judged(request, {port.removeprefix("p"): who for port, who in taken.items()})
+    return run_checks(request, {port.removeprefix("p"): who for port, who in taken.items()})
 
 
 def test_a_check_names_all_that_is_missing_with_what_to_do(
@@ -49,11 +49,11 @@ def test_a_check_names_all_that_is_missing_with_what_to_do(
     no_daemon = wk_docker.DockerError("Cannot connect to the Docker daemon")
     monkeypatch.setattr(wk_docker, "run", Mock(side_effect=no_daemon))
     asked = {"driver": "compose", "benchmark_host": True, "root": tmp_path}
-    found = judged(drivers.check_request({}, only_check=True, **asked), {})
-    with pytest.raises(UsageError) as said:
+    found = run_checks(drivers.check_request({}, only_check=True, **asked), {})
+    with pytest.raises(UsageError) as output:
         found.settle()
     for remedy in ("Add --wukongim-checkout", "start Docker Desktop or the docker service"):
-        assert remedy in str(said.value)
+        assert remedy in str(output.value)
 
 
 def test_a_missing_image_is_built_or_refused(docker: FakeDocker) -> None:
@@ -63,7 +63,7 @@ def test_a_missing_image_is_built_or_refused(docker: FakeDocker) -> None:
         compose(docker, "never").settle()
 
 
-def test_our_own_stale_stack_is_taken_over_and_foreign_ones_are_not(docker: FakeDocker) -> None:
+def test_our_own_stale_stack_is_taken_over_and_unowned_ones_are_not(docker: FakeDocker) -> None:
     docker.add("wk-node1")
     assert "will be replaced" in compose(docker).notes[0]
     docker.add("wk-node2", ours=False)
@@ -85,11 +85,11 @@ def test_a_taken_port_names_container_or_process(docker: FakeDocker) -> None:
     ranged["HostConfig"] = {"PortBindings": {"80/tcp": [{"HostPort": "8000-8010"}]}}
     proxy = "pid 7 (docker-proxy)"
     found = compose(docker, p15001=proxy, p15002=proxy, p19091="pid 9 (x)")
-    said = [str(e) for e in found.errors]
-    assert said[0].startswith("port 15001 is held by container dev-wk-node1-1")
-    assert "docker compose -p dev stop" in said[0]
-    assert said[1].startswith("port 19091 is held by pid 9 (x)")
-    assert len(said) == 2
+    output = [str(e) for e in found.errors]
+    assert output[0].startswith("port 15001 is held by container dev-wk-node1-1")
+    assert "docker compose -p dev stop" in output[0]
+    assert output[1].startswith("port 19091 is held by pid 9 (x)")
+    assert len(output) == 2
 
 
 def test_ports_are_those_of_the_services_we_start() -> None:

@@ -85,7 +85,7 @@ def test_an_address_is_bound_and_a_name_is_not() -> None:
         (here(wk_first_port=65000), "wk_first_port=65000"),
     ],
 )
-def test_what_cannot_be_placed_is_said(hosts: list[StackHost], says: str) -> None:
+def test_what_cannot_be_placed_is_reported(hosts: list[StackHost], says: str) -> None:
     with pytest.raises(UsageError, match=says):
         layout(hosts)
 
@@ -117,7 +117,7 @@ def test_a_host_that_is_no_benchmark_host_is_neither_loaded_nor_emptied(
         ask(tmp_path, hosts, mode=mode, **binaries)
 
 
-def judged(request: Request, probes: dict[str, dict[str, Any]]) -> list[str]:
+def run_checks(request: Request, probes: dict[str, dict[str, Any]]) -> list[str]:
     findings = Findings()
     blank = {"taken": {}, "unreached": {}}
     DRIVER.preflight(request, {host: blank | probe for host, probe in probes.items()}, findings)
@@ -137,8 +137,8 @@ def test_who_holds_a_port_is_named_with_its_host(tmp_path: Path, binaries: dict[
         "n1": {first: "pid 7 (nginx)"},  # the simulator's, which runs elsewhere
         "n2": {str(int(first) + 10): "pid 8 (java)", str(int(first) + 11): "pid 8 (java)"},
     }
-    (said,) = judged(request, {host: {"taken": ports} for host, ports in taken.items()})
-    assert said.startswith("n2: ports 21010, 21011 are held by pid 8 (java)")
+    (output,) = run_checks(request, {host: {"taken": ports} for host, ports in taken.items()})
+    assert output.startswith("n2: ports 21010, 21011 are held by pid 8 (java)")
 
 
 def test_a_data_root_that_is_not_ours_is_refused_before_anything_is_created(
@@ -147,7 +147,7 @@ def test_a_data_root_that_is_not_ours_is_refused_before_anything_is_created(
     problem = "data_root /srv/data has files but no marker"
     probes = {host: {"data_root_problem": problem} for host in ("n1", "n2", "sim")}
     # The simulator's host keeps no data, and its directories are nobody's business.
-    assert judged(ask(tmp_path, remote(2), **binaries), probes) == [f"n1, n2: {problem}"]
+    assert run_checks(ask(tmp_path, remote(2), **binaries), probes) == [f"n1, n2: {problem}"]
 
 
 def test_hosts_that_do_not_reach_each_other_are_named_once(
@@ -156,19 +156,19 @@ def test_hosts_that_do_not_reach_each_other_are_named_once(
     request = ask(tmp_path, remote(2, address="node{}.bench"), **binaries)
     nobody = dict.fromkeys(DRIVER.peers(request)[:2], "Name or service not known")
     assert len(nobody) == 2
-    (said,) = judged(request, {host: {"unreached": nobody} for host in ("n1", "n2", "sim")})
-    assert "node1.bench:21013 from n1, n2, sim" in said
-    assert "wk_address of n1, n2" in said
+    (output,) = run_checks(request, {host: {"unreached": nobody} for host in ("n1", "n2", "sim")})
+    assert "node1.bench:21013 from n1, n2, sim" in output
+    assert "wk_address of n1, n2" in output
     # One that does not answer the controller either has been named for that.
-    (said,) = judged(request, {"n1": {"unreached": nobody}})
-    assert "node2.bench" not in said
+    (output,) = run_checks(request, {"n1": {"unreached": nobody}})
+    assert "node2.bench" not in output
 
 
 def test_a_check_needs_no_binaries_and_tells_the_missing_flag_with_the_rest(tmp_path: Path) -> None:
     hosts = [replace(host, settings={}) for host in remote(2)]
     asked = {"driver": "processes", "benchmark_host": False, "root": tmp_path, "hosts": hosts}
     request = drivers.check_request({}, only_check=True, **asked)
-    flag, port = judged(request, {"n1": {"taken": {"21010": "pid 7 (nginx)"}}})
+    flag, port = run_checks(request, {"n1": {"taken": {"21010": "pid 7 (nginx)"}}})
     assert flag.startswith("n1, n2, sim: not declared as a benchmark host")
     assert port.startswith("n1: port 21010")
 
@@ -229,7 +229,7 @@ def test_the_identity_follows_binaries_and_cluster_and_not_the_place_of_data(
     assert identity()[0] != before[0]
 
 
-def test_binaries_on_the_hosts_are_told_by_them(tmp_path: Path) -> None:
+def test_binaries_on_the_hosts_are_identified_by_them(tmp_path: Path) -> None:
     on_hosts = {"wukongim_binary": "host:/opt/wukongim", "wkbench_binary": "host:/opt/wkbench"}
     request = ask(tmp_path, remote(2), **on_hosts)
     assert DRIVER.inspection(request, "n1")["programs"] == ["/opt/wukongim", "/opt/wkbench"]

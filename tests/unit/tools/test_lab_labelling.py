@@ -53,7 +53,7 @@ def test_a_fault_without_effect_is_labelled_like_a_run_without_one(
         (0.5, {"distributed_lag"}, {"node_process"}),
     ],
 )
-def test_a_run_that_foreign_load_made_slow_as_well_may_be_called_so(
+def test_a_run_that_background_load_made_slow_as_well_may_be_called_so(
     busy: float, also: set[str], components: set[str]
 ) -> None:
     signals = SignalSet(names=catalogue(), nodes=("wk-node1",))

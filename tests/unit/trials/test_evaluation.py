@@ -22,7 +22,7 @@ from wktriage.trials.decisions.evaluation import compare, evaluate
 SCIPY = json.loads((Path(__file__).parents[2] / "fixtures" / "scipy.json").read_text())
 
 
-def judged(control: Sequence[float], treatment: Sequence[float], **changes: Any) -> Evaluation:
+def evaluated(control: Sequence[float], treatment: Sequence[float], **changes: Any) -> Evaluation:
     """Judge values of achieved_rate_ratio."""
     equal = changes.pop("equal_runs", ())
     sides = [
@@ -56,17 +56,19 @@ def judged(control: Sequence[float], treatment: Sequence[float], **changes: Any)
 def test_outcomes(
     control: Sequence[float], treatment: Sequence[float], outcome: str, more: int | None
 ) -> None:
-    said = judged(control, treatment)
-    assert (said.outcome, said.more_pairs) == (outcome, more), said.why
-    assert said.why
-    assert more is None or f"{more} more" in said.why
+    evaluate_counts = evaluated(control, treatment)
+    assert (evaluate_counts.outcome, evaluate_counts.more_pairs) == (outcome, more), (
+        evaluate_counts.why
+    )
+    assert evaluate_counts.why
+    assert more is None or f"{more} more" in evaluate_counts.why
 
 
 def test_this_host_s_own_noise_holds_back_what_min_effect_would_let_pass() -> None:
     control, treatment = (0.80, 0.81, 0.80, 0.79), (0.92, 0.93, 0.92, 0.94)
-    assert judged(control, treatment).outcome is Outcome.SUPPORTED
-    assert "noise not measured" in judged(control, treatment).why
-    noisy = judged(control, treatment, equal_runs=[0.5, 0.9, 0.6, 1.0, 0.5, 0.9, 0.7, 1.0])
+    assert evaluated(control, treatment).outcome is Outcome.SUPPORTED
+    assert "noise not measured" in evaluated(control, treatment).why
+    noisy = evaluated(control, treatment, equal_runs=[0.5, 0.9, 0.6, 1.0, 0.5, 0.9, 0.7, 1.0])
     assert "own noise is" in noisy.why
     assert noisy.outcome is Outcome.INCONCLUSIVE
 
@@ -74,21 +76,21 @@ def test_this_host_s_own_noise_holds_back_what_min_effect_would_let_pass() -> No
 def test_what_is_counted_is_decided_by_the_runs_that_show_it() -> None:
     """The worked example: half of the control runs are clean anyway."""
 
-    def said(control: Sequence[int], treatment: Sequence[int]) -> Evaluation:
+    def evaluate_counts(control: Sequence[int], treatment: Sequence[int]) -> Evaluation:
         made = registered("recv_errors == 0")
         runs = [[signals(recv_errors=count) for count in side] for side in (control, treatment)]
         return evaluate(made, *runs)
 
-    assert said((3, 5, 2, 9), (0, 0, 0, 0)).outcome is Outcome.SUPPORTED
-    assert said((3, 5, 2, 9), (1, 1, 2, 1)).outcome is Outcome.REFUTED
-    open_one = said((8, 7, 0, 0), (0, 0, 0, 0))
+    assert evaluate_counts((3, 5, 2, 9), (0, 0, 0, 0)).outcome is Outcome.SUPPORTED
+    assert evaluate_counts((3, 5, 2, 9), (1, 1, 2, 1)).outcome is Outcome.REFUTED
+    open_one = evaluate_counts((8, 7, 0, 0), (0, 0, 0, 0))
     assert open_one.outcome is Outcome.INCONCLUSIVE
     assert open_one.more_pairs in range(10, 15)
-    appeared = said((0, 0, 0, 0), (1, 0, 0, 0)).errors[0]
+    appeared = evaluate_counts((0, 0, 0, 0), (1, 0, 0, 0)).errors[0]
     assert appeared.appeared()
 
 
-def test_equal_sides_are_hardly_ever_told_apart_and_ten_percent_is_found() -> None:
+def test_equal_sides_are_hardly_ever_distinguished_and_ten_percent_is_found() -> None:
     draw = random.Random(0)
     alpha = ranks.next_level(0.05, ())
 
@@ -242,7 +244,7 @@ def test_every_part_of_an_expectation_must_be_supported(rate: int, outcome: str)
 
 
 def test_a_falsification_test_of_its_own_refutes_what_was_expected() -> None:
-    result = judged([0.5] * 4, [1.0] * 4, falsified_if="send_errors == 0")
+    result = evaluated([0.5] * 4, [1.0] * 4, falsified_if="send_errors == 0")
     assert result.outcome is Outcome.REFUTED
     assert "send_errors == 0" in result.why
 
@@ -317,8 +319,8 @@ def test_no_more_runs_are_asked_for_if_the_effect_is_within_the_noise(
 ) -> None:
     monkeypatch.setattr(ranks, "MORE_PAIRS", (2,))
     sides = [0.8] * 2, [0.95] * 2
-    assert judged(*sides).more_pairs == 2
-    assert judged(*sides, equal_runs=[0.5, 1.0] * 2).more_pairs is None
+    assert evaluated(*sides).more_pairs == 2
+    assert evaluated(*sides, equal_runs=[0.5, 1.0] * 2).more_pairs is None
 
 
 def test_a_p_value_equal_to_the_level_decides(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -103,7 +103,7 @@ def test_waiting_for_a_cpu_never_falls_and_is_unknown_where_nothing_counts(tmp_p
     assert waited == [5, 6, 8]
 
 
-def test_who_uses_the_cpu_is_said_by_name(tmp_path: Path) -> None:
+def test_who_uses_the_cpu_is_reported_by_name(tmp_path: Path) -> None:
     def use(pid: int, command: str, ticks: int, group: str = "0::/") -> None:
         directory = tmp_path / "proc" / str(pid)
         directory.mkdir(parents=True, exist_ok=True)

@@ -97,7 +97,7 @@ def test_metrics_are_the_newest_scrape_and_never_between_two(full: Recording) ->
     assert surface.answer("/metrics", "", at(19)).code == 501
 
 
-def test_unrecorded_is_said_and_not_invented(plain: Recording) -> None:
+def test_unrecorded_is_reported_and_not_invented(plain: Recording) -> None:
     surface = node(plain, 1)
     for path in ("/debug/cluster", "/debug/goroutines/summary", "/debug/pprof/profile"):
         answer = surface.answer(path, "seconds=5", at(23))
@@ -211,7 +211,7 @@ def test_metrics_move_moments_only() -> None:
     assert moved == text.replace(b"1.79350033662e+09", b"1793500338.120000")
 
 
-def test_a_path_of_its_own_that_failed_fails_again_beside_a_healthy_node(tmp_path: Path) -> None:
+def test_a_path_of_its_own_that_failed_fails_again_next_to_a_healthy_node(tmp_path: Path) -> None:
     (tmp_path / "metrics").mkdir()
     window = {"start": "2026-11-01T10:00:02Z", "end": "2026-11-01T10:00:08Z"}
     (tmp_path / "window.json").write_text(json.dumps(window))

@@ -26,10 +26,10 @@ from wktriage.core.times import parse_time
 RESULT, FINAL, WARMED_UP = "local-step.json", "report/final.json", "report/qualification.json"
 COORDINATOR_LOG, TIMELINE = "logs/coordinator.log", "evidence/timeline.tsv"
 IDENTITY, CONTINUITY = "evidence/identity.tsv", "evidence/process-continuity.tsv"
-FLAWS = "flaws.json"
+FILE_PROBLEMS = "flaws.json"
 """Our own file: which files of the folder could not be trusted when the bundle was made."""
 
-Flaw = Literal["missing", "damaged", "newer"]
+FileProblem = Literal["missing", "damaged", "newer"]
 Operation = Literal["hot", "cold", "sync"]
 """Sends to a loaded channel, sends that create or load theirs, and a login's conversation sync."""
 OPERATIONS: tuple[Operation, ...] = ("hot", "cold", "sync")
@@ -279,7 +279,7 @@ class GateRun:
     cuts: list[Cut]
     ending: Ending | None
     dead: Mapping[str, int]
-    flaws: Mapping[str, Flaw]
+    file_problems: Mapping[str, FileProblem]
 
     @property
     def passed(self) -> bool:
@@ -387,7 +387,7 @@ class GateRun:
         ``name`` is as for :meth:`GateReport.histograms`. None if a report that was due is unusable,
         or the two contradict each other.
         """
-        if self.final is None or (self.warmed_up is None and WARMED_UP in self.flaws):
+        if self.final is None or (self.warmed_up is None and WARMED_UP in self.file_problems):
             return None
         total = EMPTY
         for position, latest in enumerate(self.final.histograms(name)):
@@ -414,30 +414,34 @@ def read(bundle: EvidenceFiles) -> GateRun | None:
 def _read(bundle: EvidenceFiles) -> GateRun | None:
     if not any(file.startswith(f"{layout.GATE}/") for file in bundle.files):
         return None
-    noted = typed(bundle.read_json(in_bundle(FLAWS)), dict[Flaw, list[str]])
-    flaws: dict[str, Flaw] = {FLAWS: "damaged"} if noted is None else {}
-    flaws |= {file: flaw for flaw, files in (noted or {}).items() for file in files}
+    noted = typed(bundle.read_json(in_bundle(FILE_PROBLEMS)), dict[FileProblem, list[str]])
+    file_problems: dict[str, FileProblem] = {FILE_PROBLEMS: "damaged"} if noted is None else {}
+    file_problems |= {file: problem for problem, files in (noted or {}).items() for file in files}
 
     def document(file: str, kind: type[_Document], *, due: bool = True) -> _Document | None:
         content = typed(bundle.read_json(in_bundle(file)), kind)
         if content is None and (due or bundle.exists(in_bundle(file))):
-            flaws.setdefault(file, "damaged" if bundle.exists(in_bundle(file)) else "missing")
+            file_problems.setdefault(
+                file, "damaged" if bundle.exists(in_bundle(file)) else "missing"
+            )
         # In a newer format, the same names may mean something else.
-        return None if flaws.get(file) == "newer" else content
+        return None if file_problems.get(file) == "newer" else content
 
     result = document(RESULT, GateResult)
     warmed_up = document(WARMED_UP, GateReport, due=result is None or result.qualification_reached)
     final, ending = document(FINAL, GateReport), _ending(bundle)
     if ending is None:
-        flaws.setdefault(COORDINATOR_LOG, "damaged")
+        file_problems.setdefault(COORDINATOR_LOG, "damaged")
     if not any(bundle.grep(in_bundle(CONTINUITY), b"service-")):
-        flaws.setdefault(CONTINUITY, "damaged")
+        file_problems.setdefault(CONTINUITY, "damaged")
     dead = {
         gone[1].decode(): number
         for number, line in bundle.lines(in_bundle(CONTINUITY))
         if (gone := re.fullmatch(rb"((?:service|worker)-\d)\tfalse", line))
     }
-    return GateRun(result, warmed_up, final, _first_and_last_cut(bundle), ending, dead, flaws)
+    return GateRun(
+        result, warmed_up, final, _first_and_last_cut(bundle), ending, dead, file_problems
+    )
 
 
 def typed(document: object, kind: type[_Document]) -> _Document | None:

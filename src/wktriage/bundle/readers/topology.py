@@ -40,7 +40,7 @@ class RecordedNode(msgspec.Struct, frozen=True):
 class RecordedTopology(msgspec.Struct, frozen=True):
     """The cluster of a bundle.
 
-    ``pasted``: it was made up for loose files, and ``unread`` says which were left out, and why.
+    ``pasted``: it was generated for standalone files, and ``unread`` lists the skipped ones.
     ``capabilities`` names what was detected in the server's binary; see ``core/versions.py``.
     """
 

@@ -65,7 +65,7 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
     from wktriage.case.store import Case
     from wktriage.diagnosis.text import clean
     from wktriage.report.cases import case_page, case_text
-    from wktriage.report.text import screen
+    from wktriage.report.text import terminal_output
 
     opened = Case.load(cases_dir, case_id)
     document = opened.document
@@ -77,7 +77,7 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
         parts = [case_text.answer_lines(opened)]
         parts += [case_text.experiment_lines(opened, n + 1) for n in range(len(opened.experiments))]
     for lines in parts:
-        say("\n".join(screen.lines(lines, console.width())) + "\n")
+        say("\n".join(terminal_output.lines(lines, console.width())) + "\n")
     for condition in document.eligibility:
         say(f"code change, {'met' if condition.met else 'not met'}: {clean(condition.text)}")
     if document.verification:
@@ -87,7 +87,7 @@ def show_command(case_id: str, cases_dir: Path, as_json: bool) -> None:
                 case_text.LINE_CAP,
             )
         )
-    say("\n".join(screen.lines([(screen.REPORT, shown_path(page))])))
+    say("\n".join(terminal_output.lines([(terminal_output.REPORT, shown_path(page))])))
 
 
 @case.command("eligible")
@@ -122,7 +122,7 @@ def eligible_command(
     from wktriage.case.store import Case
     from wktriage.plugin_support.extra_vars import read
     from wktriage.report.cases import case_page
-    from wktriage.report.text import screen
+    from wktriage.report.text import terminal_output
     from wktriage.request.request import given
 
     opened = Case.load(cases_dir, case_id)
@@ -150,7 +150,9 @@ def eligible_command(
         )
         say(
             "\n".join(
-                screen.lines([("next", "Fix the code, and then run:"), (screen.COMMAND, verify)])
+                terminal_output.lines(
+                    [("next", "Fix the code, and then run:"), (terminal_output.COMMAND, verify)]
+                )
             )
         )
     return 0 if unmet is None else 3

@@ -35,9 +35,9 @@ from wktriage.importers.archive import STDIN
 from wktriage.incidents.run_names import LATEST, name_of, run_path
 from wktriage.plugin_support import console, exit_codes
 from wktriage.report import source
-from wktriage.report.text import breakdown, screen, verdict_text
+from wktriage.report.text import breakdown, terminal_output, verdict_text
 from wktriage.verdict import queries
-from wktriage.verdict.classification import judge, verdict_of
+from wktriage.verdict.classification import analyze, verdict_of
 
 MARKS = {"cause": "+", "holds": "+", "no": "-", "unknown": "?"}
 COMPARISONS = 30
@@ -163,7 +163,7 @@ def classify(
         if reference_run and (refused := comparability.refusals(reference_run, evidence)):
             named = reference if reference_run.topology.pasted else reference_run.bundle_id
             raise UsageError(f"{named} can't be the reference. {refused[0]}")
-        verdict = judge(evidence, reference_run)
+        verdict = analyze(evidence, reference_run)
         code = source.read(evidence, verdict, checkout, revision)
         ours = reference_run is None and verdict_files.is_ours(run, runs_dir)
         target = out or (run if folder == run and ours else None)
@@ -197,10 +197,14 @@ def _show(
     other = checkout and str(checkout.absolute()) != settings.checkout()
     attached = verdict["scenario"]["mode"] == "attached"
     stack = console.variable_options(wukongim_checkout=other and not attached and checkout)
-    rows = screen.verdict_rows(
+    rows = terminal_output.verdict_rows(
         verdict, run=name, stack=stack, source=code.rows(verdict), report=page
     )
-    say("\n".join(screen.lines((r for r in rows if alone or r[0] != "more"), console.width())))
+    say(
+        "\n".join(
+            terminal_output.lines((r for r in rows if alone or r[0] != "more"), console.width())
+        )
+    )
 
 
 def _checkout(given: Path | None, revision: str | None) -> Path | None:
@@ -232,11 +236,11 @@ def _import_from_prometheus(
     if start is None or not 0 < end - start <= conversion.LONGEST_S:
         raise UsageError("--from must be before --to, and the time range must not exceed one day.")
     if good is None:
-        return conversion.past(server, runs_dir, start, end)
-    before = Bundle.open(conversion.past(server, runs_dir, good, good + end - start))
+        return conversion.from_prometheus(server, runs_dir, start, end)
+    before = Bundle.open(conversion.from_prometheus(server, runs_dir, good, good + end - start))
     # The user says that this window was good.
-    reference = baseline.reference(before.root, judge(before)) | {"healthy": True}
-    bundle = conversion.past(server, runs_dir, start, end, reference)
+    reference = baseline.reference(before.root, analyze(before)) | {"healthy": True}
+    bundle = conversion.from_prometheus(server, runs_dir, start, end, reference)
     changed = differences.compare(before, Bundle.open(bundle))
     named = {"one": "the good window", "other": "the bad one", "inputs": ()}
     say("\n".join([*differences.lines(msgspec.structs.replace(changed, **named)), ""]), err=True)
@@ -285,7 +289,7 @@ def explain(bundle: Sequence[Path], everything: bool, element: str | None, as_js
         say(json.dumps(causes, indent=2, sort_keys=True, ensure_ascii=False))
         return 0
     if element is None:
-        say("\n".join(screen.lines(verdict_text.details(verdict), console.width())) + "\n")
+        say("\n".join(terminal_output.lines(verdict_text.details(verdict), console.width())) + "\n")
         if queries.is_standalone(verdict):
             return 0
         say("\n".join(breakdown.lines(verdict)) + "\n")

@@ -87,7 +87,7 @@ def _write_reports(run: Path, more: Sequence[Path]) -> Path:
     from wktriage import report
     from wktriage.diagnosis import verdict_files
     from wktriage.report import source
-    from wktriage.verdict.classification import judge
+    from wktriage.verdict.classification import analyze
 
     out = run.resolve()
     if (
@@ -99,7 +99,7 @@ def _write_reports(run: Path, more: Sequence[Path]) -> Path:
     # Evidence from elsewhere may contain secrets, so only the reports are kept.
     with bundle_of([run, *more]) as directory:
         bundle = Bundle.open(directory)
-        verdict = judge(bundle)
+        verdict = analyze(bundle)
         verdict_files.write(out, verdict)
         report.write_all(bundle, verdict, out, source=source.load(directory, bundle, verdict))
     return out

@@ -7,7 +7,7 @@ import click
 from wktriage.cli.output import say
 from wktriage.cli.playbooks import AS_JSON, ATTACH, playbook_command, run_options, run_to_answer
 from wktriage.core import settings
-from wktriage.request.request import KNOWN, PLACES
+from wktriage.request.request import KNOWN, UNPREFIXED_OPTIONS
 
 
 @playbook_command(ATTACH, *run_options([*KNOWN, "like"]))
@@ -18,7 +18,7 @@ def triage(collect_only: bool, **options: list[str]) -> int:
 
 
 @playbook_command(
-    ATTACH, AS_JSON, *run_options(["scenario", "mode", "port_offset", *sorted(PLACES)])
+    ATTACH, AS_JSON, *run_options(["scenario", "mode", "port_offset", *sorted(UNPREFIXED_OPTIONS)])
 )
 @click.option(
     "--remember", is_flag=True, help=("Replace the saved settings with the values in this command.")

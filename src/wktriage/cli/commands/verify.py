@@ -19,7 +19,7 @@ from wktriage.diagnosis.text import clean
 from wktriage.diagnosis.verdict_files import NAME
 from wktriage.importers.archive import opened
 from wktriage.report.text import verdict_text
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 MISMATCH_EXIT_CODE = 3
 SHOWN = 200
@@ -53,7 +53,7 @@ def verify(bundle: Path, signature: Path | None, allowed_signers: Path) -> int:
         by, why = signer(directory, signature, allowed) if signature else (None, "")
         evidence = Bundle.open(directory)
         written = verdict_files.read(directory / NAME) if (directory / NAME).is_file() else None
-        fresh = judge(evidence)
+        fresh = analyze(evidence)
         problems = [*evidence.mismatches, *evidence.budget.statements()]
         problems += [f"{file} is too large to be checked" for file in evidence.too_large]
         differences = _differences(written or fresh, fresh)

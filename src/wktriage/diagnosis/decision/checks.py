@@ -233,11 +233,13 @@ def _unusable(run: gate.GateRun) -> list[Lack]:
         "damaged": Lack("gate_damaged"),
         "newer": Lack("gate_newer"),
     }
-    if not run.flaws and (files := run.contradicting_files()):
+    if not run.file_problems and (files := run.contradicting_files()):
         return [Lack("gate_contradicts", files)]
     return [
-        lacks[flaw]._replace(names=[file for file in run.flaws if run.flaws[file] == flaw])
-        for flaw in sorted(set(run.flaws.values()))
+        lacks[problem]._replace(
+            names=[file for file in run.file_problems if run.file_problems[file] == problem]
+        )
+        for problem in sorted(set(run.file_problems.values()))
     ]
 
 

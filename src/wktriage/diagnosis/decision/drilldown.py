@@ -226,7 +226,7 @@ class Observations:
         return next((stage for stage in self.stages if stage not in usual), "")
 
     @property
-    def is_whole(self) -> bool:
+    def has_complete_evidence(self) -> bool:
         """Whether the evidence is complete enough for a healthy verdict.
 
         The simulator's counters must cover ``MIN_COVERED_SHARE`` of the window. Without a

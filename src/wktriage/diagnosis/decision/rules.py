@@ -92,7 +92,9 @@ def firm_code(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
 
 def healthy(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
     """All criteria are met, all required checks passed, and the evidence is complete."""
-    all_clear = observed.symptom.kind == "none" and observed.all_checked and observed.is_whole
+    all_clear = (
+        observed.symptom.kind == "none" and observed.all_checked and observed.has_complete_evidence
+    )
     return Diagnosis(HEALTHY, "none") if all_clear else None
 
 

@@ -47,7 +47,7 @@ TOLERANCES: Mapping[ProfileKind, Tolerance] = {
     "allocations": Tolerance(1.1),
 }
 
-OTHER_FOREIGN_SHARE = 0.25
+MAX_BACKGROUND_DIFFERENCE = 0.25
 """A comparison gets a caveat if the background load differs by more than this share of the host's
 CPU. Batch sizes and periodic work then differ even between identical builds."""
 
@@ -137,8 +137,8 @@ def _caveats(runs: Sequence[Summary], compared_paths: Sequence[TracedPair]) -> l
     caveats: list[Caveat] = []
     if not compared_paths and any(run.paths for run in runs):
         caveats.append("paths_not_compared")
-    foreign = [run.totals.get(BACKGROUND_LOAD, 0.0) for run in runs]
-    if max(foreign) - min(foreign) > OTHER_FOREIGN_SHARE:
+    background = [run.totals.get(BACKGROUND_LOAD, 0.0) for run in runs]
+    if max(background) - min(background) > MAX_BACKGROUND_DIFFERENCE:
         caveats.append("other_foreign_load")
     return caveats
 

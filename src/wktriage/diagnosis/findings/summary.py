@@ -256,7 +256,7 @@ def carried(bundle: Bundle, file: str = REFERENCE) -> Summary | None:
     return bundle.once(f"summary in {file}", read) if bundle.exists(file) else None
 
 
-def paths_beside_reference(bundle: Bundle, reference: Bundle | None) -> TracedPair | None:
+def paths_with_reference(bundle: Bundle, reference: Bundle | None) -> TracedPair | None:
     """Return the critical paths of a bundle and its reference, or None without traces.
 
     If ``reference`` is None, the reference summary stored in the bundle is used.

@@ -381,7 +381,7 @@ def ratio(part: float | None, whole: float | None) -> float | None:
     return part / whole if part is not None and whole else None
 
 
-def beside(values: Mapping[str, float], *, best: bool = False) -> dict[str, float]:
+def peer_values(values: Mapping[str, float], *, best: bool = False) -> dict[str, float]:
     """Return for each name the median of all other values, or with ``best`` the lowest.
 
     Use ``best`` for service times, because two slow nodes out of three also raise the median.

@@ -305,7 +305,7 @@ class _Load(NamedTuple):
 
     cpus: float | None
     stack: float | None
-    foreign: float | None
+    background: float | None
     cites: list[Citation]
 
 
@@ -327,9 +327,9 @@ def _shares(ctx: Context) -> Found:
     for share, load in _highest([(ratio(load.stack, load.cpus), load) for load in loads]):
         found["containers_cpu_of_host"] = Seen(share, load.cites)
     # Any host with unknown usage might be the one with the highest.
-    if all(load.foreign is not None for load in loads):
-        for share, load in _highest([(ratio(load.foreign, load.cpus), load) for load in loads]):
-            found["foreign_cpu_cores"] = Seen(load.foreign, load.cites)
+    if all(load.background is not None for load in loads):
+        for share, load in _highest([(ratio(load.background, load.cpus), load) for load in loads]):
+            found["foreign_cpu_cores"] = Seen(load.background, load.cites)
             found["foreign_cpu_of_host"] = Seen(share, load.cites)
     return found
 
@@ -353,16 +353,16 @@ def _load(ctx: Context, host: HostSamples) -> _Load:
     entities = [e for e in (*ctx.nodes, *ctx.senders) if alone or hosts.get(e) == host.name]
     known = [mean for e in entities if (mean := _mean(ctx, e)).value is not None]
     stack = exact_sum(float(m.value or 0) for m in known) if known or not entities else None
-    cpus, busy, foreign = next((n for n, _ in host.values("ncpu")), None), host.busy(), None
+    cpus, busy, background = next((n for n, _ in host.values("ncpu")), None), host.busy(), None
     if alone:
         cpus = ctx.number("host_ncpu")
     if busy is not None and cpus and stack is not None and len(known) == len(entities):
         taken = host.share("cpu_steal_ticks") or 0.0
         collector = host.collector_cores() or 0.0
-        foreign = max(0.0, (busy - taken) * cpus - stack - collector)
+        background = max(0.0, (busy - taken) * cpus - stack - collector)
     cites = [*_ends(ctx, host, "cpu_idle_ticks"), *(ctx.cites("host_ncpu") if alone else ())]
     cites += [c for mean in known for c in mean.cites[:1]]
-    return _Load(cpus, stack, foreign, cites)
+    return _Load(cpus, stack, background, cites)
 
 
 @of_run("collector_cpu_ratio", why="the collector's CPU is not recorded")

@@ -134,7 +134,7 @@ class Metrics:
         self._series_files: dict[str, list[tuple[float, str]]] = {}
         self._failed: dict[str, list[str]] = {}
         self._known: dict[str, Point] = {}
-        self._foreign: dict[str, list[str]] = {}
+        self._misdirected: dict[str, list[str]] = {}
         window = bundle.window
         nodes = frozenset(bundle.nodes)
         by_key = {bundle.metrics_key(n): n for n in bundle.nodes}
@@ -188,14 +188,14 @@ class Metrics:
         own = _identity(first) if first is not None else None
         if scrape is None or own is None or _identity(scrape) in (None, own):
             return scrape
-        self._foreign.setdefault(node, []).append(scrape.file)
+        self._misdirected.setdefault(node, []).append(scrape.file)
         return None
 
-    def foreign(self, node: str) -> list[str]:
+    def misdirected(self, node: str) -> list[str]:
         """Return the scrapes in which another node answered at this node's address."""
         self.series(node)
         self.after(node)
-        return sorted(self._foreign.get(node, []))
+        return sorted(self._misdirected.get(node, []))
 
     def _series(self, node: str) -> list[tuple[float, Scrape]]:
         files = sorted(self._series_files.get(node, []))
@@ -235,7 +235,7 @@ class Metrics:
         series = [s for _, s in self.series(node)] if family in SERIES_FAMILIES else []
         after = self.after(node) or (series[-1] if series else None)
         before = self.before(node) or (series[0] if series else None)
-        if after is None and self.foreign(node):
+        if after is None and self.misdirected(node):
             return f"another node answered at the address of {node}"
         if after is None:
             reason = self.bundle.error(self.file(node))

@@ -14,8 +14,8 @@ from wktriage.diagnosis.signals.context import (
     Context,
     Found,
     Seen,
-    beside,
     of_nodes,
+    peer_values,
     ratio,
 )
 from wktriage.diagnosis.signals.metrics import ACTIVE, OPENED, PUSH_TIME, SENDACKS, P
@@ -138,9 +138,9 @@ def _answered_by_others(ctx: Context, node: str) -> Found:
     """Count the scrapes that another node answered: two hosts have the same address."""
     if ctx.metrics.before(node) is None:
         return Seen(None)
-    foreign = ctx.metrics.foreign(node)
-    files = foreign or [ctx.metrics.file(node, before=True)]
-    return Seen(len(foreign), [ctx.bundle.cite(rel) for rel in files[:CITE_MAX]])
+    misdirected = ctx.metrics.misdirected(node)
+    files = misdirected or [ctx.metrics.file(node, before=True)]
+    return Seen(len(misdirected), [ctx.bundle.cite(rel) for rel in files[:CITE_MAX]])
 
 
 # -- calls between nodes --------------------------------------------------------------------------
@@ -258,7 +258,7 @@ def _sends_missing(ctx: Context) -> tuple[dict[str, float], list[Citation]]:
             seconds = ctx.metrics.seconds(node) or 1.0
             answered[node], rates[node] = grown[0], grown[0] / float(users.value) / seconds
             cites += ctx.metrics.cite_counter(node, SENDACKS, grown[1])[:2]
-    peers, answers = beside(rates), beside(answered)
+    peers, answers = peer_values(rates), peer_values(answered)
     evenly = len(ctx.nodes) % 2 == 1 and sum(channels) >= MIN_SENDERS_PER_NODE * len(ctx.nodes)
     missing = {
         node: max(0.0, 1 - rates[node] / peer)

@@ -13,10 +13,10 @@ from wktriage.diagnosis.signals.context import (
     Context,
     Found,
     Seen,
-    beside,
     of_known,
     of_nodes,
     of_run,
+    peer_values,
     quantile,
     ratio,
 )
@@ -165,7 +165,7 @@ def _peers(of: str, best: bool, ctx: Context) -> tuple[dict[str, float | None], 
     """Return the ratio for each node; it is 1 if a higher value may be due to chance."""
     known = {n: value for n in ctx.nodes if (value := ctx.number(of, n)) is not None}
     cites = dict.fromkeys(c for n in ctx.nodes for c in ctx.cites(of, n)[:2])
-    ratios = {n: ratio(known[n], peer) for n, peer in beside(known, best=best).items()}
+    ratios = {n: ratio(known[n], peer) for n, peer in peer_values(known, best=best).items()}
     by_chance = dict.fromkeys(
         [n for n in _higher_by_chance(ctx, of) if (ratios.get(n) or 0) > 1], 1.0
     )

@@ -31,8 +31,8 @@ from wktriage.diagnosis.text import show
 from wktriage.report import CaseLink, rendering, write_all, written_here
 from wktriage.report.cases import comment, growth
 from wktriage.report.cases.case_text import (
-    FOREIGN,
     MEANS,
+    UNTRUSTED_WARNING,
     experiment_status,
     method,
     next_steps,
@@ -40,7 +40,7 @@ from wktriage.report.cases.case_text import (
     status,
     steps,
 )
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 MARGIN_PERCENT = 6.0
 """Free space at each end of a scale in percent, so that no point touches the edge."""
@@ -65,7 +65,7 @@ def write(case: Case) -> Path:
         if answer.outcome in BAD
         else "open",
         "means": MEANS,
-        "foreign": FOREIGN,
+        "foreign": UNTRUSTED_WARNING,
         "median": median,
         "show": show,
         "experiments": [_drawn(case, number + 1) for number in range(len(case.experiments))],
@@ -105,7 +105,7 @@ def _of_experiments(case: Case) -> Answer:
     if not numbered:
         return Answer(status(case), "There is no answer yet.")
     outcome, last = ([each for each in numbered if each[0] == "supported"] or numbered)[-1]
-    why = last.stopped or (last.judged.why if last.judged else "")
+    why = last.stopped or (last.final_evaluation.why if last.final_evaluation else "")
     means = MEANS.get(outcome, "There is no answer yet.")
     return Answer(outcome, f"{means} It tested {last.registration.variable}. {why}")
 
@@ -113,8 +113,8 @@ def _of_experiments(case: Case) -> Answer:
 def _drawn(case: Case, number: int) -> dict[str, Any]:
     """Return the template variables of an experiment."""
     experiment = case.experiments[number - 1]
-    judged = experiment.judged
-    comparisons = judged.comparisons if judged else ()
+    evaluation = experiment.final_evaluation
+    comparisons = evaluation.comparisons if evaluation else ()
     values = {side: zip(*(getattr(c, side) for c in comparisons), strict=True) for side in Side}
     return {
         "number": number,
@@ -217,7 +217,7 @@ def _revisions(case: Case) -> dict[str, Any]:
 
 def _capacity(case: Case) -> dict[str, Any] | None:
     """Return the template variables of a capacity search. Latencies are on a logarithmic scale."""
-    found = case.kept(capacity.NAME, capacity.Capacity)
+    found = case.read_evidence(capacity.NAME, capacity.Capacity)
     if found is None or not found.points:
         return None
     points = sorted(found.points, key=lambda point: (point.rate, point.clean))
@@ -275,7 +275,7 @@ def link(case: Case, bundle: Path, runs_dir: Path) -> None:
     if not verdict_files.is_ours(bundle, runs_dir) or not (bundle / "report.html").is_file():
         return
     opened = Bundle.open(bundle)
-    verdict = judge(opened)
+    verdict = analyze(opened)
     written = private_files.read(bundle / verdict_files.NAME, json_files.CAP)
     if written == verdict_files.dump(verdict):
         write_all(opened, verdict, bundle, links(bundle, runs_dir, case.directory.parent))

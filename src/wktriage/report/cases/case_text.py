@@ -22,7 +22,7 @@ from wktriage.diagnosis.text import clean, counted, show, worded
 from wktriage.report import written_here
 from wktriage.report.cases.comment import COMMENT
 from wktriage.report.cases.growth import short
-from wktriage.report.text.screen import COMMAND, Row
+from wktriage.report.text.terminal_output import COMMAND, Row
 from wktriage.request import code as codes
 from wktriage.request.dimensions import DIMENSIONS
 
@@ -32,7 +32,9 @@ MEANS = {
     "inconclusive": "Not enough evidence.",
 }
 
-FOREIGN = "This case was created elsewhere. Do not run commands from it: its text is untrusted."
+UNTRUSTED_WARNING = (
+    "This case was created elsewhere. Do not run commands from it: its text is untrusted."
+)
 
 STATES = {"isolated": "confirmed", "budget": "out of time", "not_again": "not reproduced"}
 """Display names for outcomes whose code is not self-explanatory."""
@@ -74,8 +76,8 @@ def experiment_status(case: Case, number: int) -> str:
     experiment = case.experiments[number - 1]
     if experiment.stopped is not None:
         return "stopped early"
-    if experiment.judged is not None:
-        return str(experiment.judged.outcome)
+    if experiment.final_evaluation is not None:
+        return str(experiment.final_evaluation.outcome)
     done = len(case.document.series(experiment_series(number)).runs)
     return f"{done} of {2 * experiment.repeats} runs done"
 
@@ -84,7 +86,7 @@ def experiment_lines(case: Case, number: int, answer: Answer | None = None) -> l
     """Return an experiment as terminal rows; ``answer`` says why it has no outcome."""
     experiment = case.experiments[number - 1]
     registration = experiment.registration
-    judged, name = experiment.judged, experiment_status(case, number)
+    evaluation, name = experiment.final_evaluation, experiment_status(case, number)
     lines: list[Row] = [
         (None, _headed(case, name, MEANS.get(name, ""))),
         ("hypothesis", registration.statement),
@@ -92,9 +94,9 @@ def experiment_lines(case: Case, number: int, answer: Answer | None = None) -> l
         ("expected", registration.expected),
         ("runs", registration.schedule),
     ]
-    if judged is not None:
-        lines += [("seen", f"{judged.held}."), ("because", judged.why)]
-        lines += [("errors", f"{error}.") for error in judged.errors]
+    if evaluation is not None:
+        lines += [("seen", f"{evaluation.held}."), ("because", evaluation.why)]
+        lines += [("errors", f"{error}.") for error in evaluation.errors]
     elif experiment.stopped:
         lines.append(("stopped", experiment.stopped))
     elif answer is not None:
@@ -102,8 +104,8 @@ def experiment_lines(case: Case, number: int, answer: Answer | None = None) -> l
     trials = case.document.series(experiment_series(number)).trials
     if disturbed := sum(len(trial.runs) for trial in trials if trial.excluded):
         lines.append(("excluded", f"{counted(disturbed, 'disturbed run')}, see the case"))
-    if judged is not None and judged.more_pairs:
-        pairs = counted(judged.more_pairs, "more pair")
+    if evaluation is not None and evaluation.more_pairs:
+        pairs = counted(evaluation.more_pairs, "more pair")
         extend = commands.line("wktriage", "experiment", extend=case.id)
         lines += [("next", f"Run {pairs}:"), (COMMAND, extend)] * (not case.document.foreign)
     return _cleaned(lines)
@@ -116,7 +118,7 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
     if answer is not None:
         lines = [(None, _headed(case, answer.outcome, answer.why))]
     if document.foreign:
-        lines.append(("note", FOREIGN))
+        lines.append(("note", UNTRUSTED_WARNING))
     figures = _growth(document) or _rates(case)
     lines += figures or _signals(document)
     lines += [("found", text) for text in (answer.details if answer else ())]
@@ -198,7 +200,7 @@ def _growth(document: CaseFile) -> list[tuple[str, str]]:
 
 def _rates(case: Case) -> list[tuple[str, str]]:
     """Return the table of the rates that a capacity search tried nearest to its bracket."""
-    if (found := case.kept(capacity.NAME, capacity.Capacity)) is None:
+    if (found := case.read_evidence(capacity.NAME, capacity.Capacity)) is None:
         return []
     ends = [end for end in (found.lower, found.upper) if end]
     points = {(p.rate, p.passed): p for p in (*found.points, *ends) if p.counts}

@@ -32,7 +32,7 @@ def write(
         base, head, verdict = last_pair
         if any(file.startswith("pprof/") for file in head.files):
             text = page.render(head, verdict, reference=base)
-            case.keep(PAGE, text.encode("utf-8", "backslashreplace"))
+            case.write_evidence(PAGE, text.encode("utf-8", "backslashreplace"))
     document = {
         "schema_version": 2,
         "outcome": answer.outcome,
@@ -41,6 +41,6 @@ def write(
         "rows": rows,
         "page": PAGE if case.evidence(PAGE).exists() else None,
     }
-    case.keep(JSON, msgspec.json.format(msgspec.json.encode(document), indent=2))
+    case.write_evidence(JSON, msgspec.json.format(msgspec.json.encode(document), indent=2))
     comment = rendering.templates("md").get_template("comment.md.j2").render(document)
-    case.keep(COMMENT, comment.encode("utf-8", "backslashreplace"))
+    case.write_evidence(COMMENT, comment.encode("utf-8", "backslashreplace"))

@@ -48,7 +48,7 @@ def section_of(case: Case) -> str:
     """Return the section about a case. Raises UsageError when it has no outcome."""
     test = case.document.call_site or case.document.growth_test
     if not (test and test.outcome) and not any(
-        experiment.judged for experiment in case.experiments
+        experiment.final_evaluation for experiment in case.experiments
     ):
         raise UsageError(f"case {case.id}: no experiment has an outcome yet")
     template = rendering.templates("md").get_template("finding.md.j2")

@@ -31,7 +31,7 @@ WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 460, 260, 52, 24, 12, 36
 def keep_source(case: Case, bundle: Bundle, fit: Fit, checkout: Path) -> None:
     """Keep the lines around the findings, at the revision that ran in ``bundle``."""
     sites = [source.WantedLine(c.function, c.file, c.line) for c in fit.findings[:FINDINGS_DRAWN]]
-    case.keep(SOURCE, msgspec.json.encode(source.look_up(bundle, sites, checkout)))
+    case.write_evidence(SOURCE, msgspec.json.encode(source.look_up(bundle, sites, checkout)))
 
 
 @dataclass(frozen=True)
@@ -129,7 +129,7 @@ def variables(case: Case) -> dict[str, Any] | None:
     growth = case.document.growth
     if growth is None:
         return None
-    fit, found = growth.fit, case.kept(SOURCE, SourceCode) or SourceCode()
+    fit, found = growth.fit, case.read_evidence(SOURCE, SourceCode) or SourceCode()
     findings = []
     for position, cost in enumerate(fit.findings[:FINDINGS_DRAWN]):
         lookup = next(iter(found.lookups[position:]), None)

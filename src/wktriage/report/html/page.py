@@ -22,7 +22,7 @@ from wktriage.report import rendering
 from wktriage.report.html import evidence, flames, node_timeline, plots, send_chart, waterfall
 from wktriage.report.html.cited_lines import CitedLines
 from wktriage.report.source import NO_SOURCE, SourceCode
-from wktriage.report.text import breakdown, changes, critical_path, screen, verdict_text
+from wktriage.report.text import breakdown, changes, critical_path, terminal_output, verdict_text
 from wktriage.verdict import queries
 
 SCRIPTS = ("uPlot.iife.min.js", "d3-flame-graph.min.js", "report.js", "flames.js")
@@ -96,7 +96,7 @@ def render(
         waterfalls=lambda: waterfall.read(bundle, verdict, reference),
         send_chart=lambda: send_chart.read(bundle),
         send_outcomes=send_chart.OUTCOMES,
-        screen=screen,
+        terminal_output=terminal_output,
         meaning=categories.MEANINGS.get(verdict["category"], ""),
         cases=cases,
         source=source,

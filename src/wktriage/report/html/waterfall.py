@@ -8,7 +8,7 @@ from typing import NamedTuple
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.message_paths import Traced
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.findings.summary import paths_beside_reference
+from wktriage.diagnosis.findings.summary import paths_with_reference
 from wktriage.diagnosis.path_document import JourneyPath
 from wktriage.profiles.critical_path import Journey, PieceKind
 from wktriage.profiles.path_costs import PathPlace, PathStretch
@@ -53,7 +53,7 @@ def read(
     bundle: Bundle, verdict: Verdict, reference: Bundle | None
 ) -> dict[Journey, list[Waterfall]]:
     """Return a typical and a slow message of each journey, each after that of the reference."""
-    paths = paths_beside_reference(bundle, reference)
+    paths = paths_with_reference(bundle, reference)
     if paths is None:
         return {}
     return {

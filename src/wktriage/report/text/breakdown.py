@@ -36,10 +36,10 @@ def lines(verdict: Verdict) -> list[str]:
         found += ["", f"A message takes {show(breakdown['whole_s'], 's')}:"]
         for row in breakdown["stages"]:
             before = row["baseline_share"]
-            beside = "" if before is None else f" (baseline {percent(before)})"
+            baseline_text = "" if before is None else f" (baseline {percent(before)})"
             bar = "#" * round(BAR_CHARACTERS * min(1.0, row["share"] or 0))
             text = f"  {row['title']:34} {show(row['seconds'], 's'):>10} {percent(row['share']):>8}"
-            found.append(f"{text}{beside} {bar}".rstrip())
+            found.append(f"{text}{baseline_text} {bar}".rstrip())
         found += [f"  {text}" for text in failures(breakdown)]
     if verdict["walk"]:
         found += ["", "How the cause was found:"]

@@ -20,7 +20,7 @@ from wktriage.verdict.changes import short
 from wktriage.verdict.queries import journeys
 from wktriage.verdict.wording.templates import say
 
-SCREEN_LINES = 3
+TERMINAL_LINES = 3
 """Maximum functions per critical path in the terminal table."""
 
 
@@ -49,7 +49,7 @@ def _largest_cells(path: JourneyPath) -> Iterator[list[str]]:
 
     yield row(f"a {path['journey']}", [path["now"]])
     waits = (line for line in path["lines"] if line["function"] and line["kind"] in CHOSEN_WAITS)
-    for line in sorted(waits, key=share, reverse=True)[:SCREEN_LINES]:
+    for line in sorted(waits, key=share, reverse=True)[:TERMINAL_LINES]:
         yield row(f"  {short(line['function'])}", [line["now"]], line["kind"])
     yield row(f"  {say('path_machine')}", [line["now"] for line in _of_machine(path["lines"])])
 
@@ -60,7 +60,7 @@ def _compared_cells(path: JourneyPath) -> Iterator[list[str]]:
         return
 
     def changed(*measures: str) -> Iterator[list[str]]:
-        for change in (c for c in path["changes"][:SCREEN_LINES] if c["measure"] in measures):
+        for change in (c for c in path["changes"][:TERMINAL_LINES] if c["measure"] in measures):
             name, values = f"  {short(change['function'])}", (change["before"], change["now"])
             if change["measure"] in COUNTS:
                 unit = "waits" if change["measure"] == "count" else "steps in a row"

@@ -120,8 +120,10 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
     if len(carried) == len(pairs):
         return by_signals
     found = by_signals if by_signals.outcome == "worse" else _by_failures(pairs) or by_signals
-    if found.outcome in ("same", "better") and (flaw := validity.first(head for _, head in pairs)):
-        return Answer("flaky", f"Head fails intermittently. {flaw}", _TRIAGE)
+    if found.outcome in ("same", "better") and (
+        invalid_reason := validity.first(head for _, head in pairs)
+    ):
+        return Answer("flaky", f"Head fails intermittently. {invalid_reason}", _TRIAGE)
     return found
 
 

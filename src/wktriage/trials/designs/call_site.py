@@ -24,7 +24,7 @@ from wktriage.diagnosis import detectors, signals
 from wktriage.diagnosis.advice import hard_stops
 from wktriage.diagnosis.document import CodeLocation, Kind, Verdict
 from wktriage.diagnosis.findings.finding import WAITS
-from wktriage.diagnosis.findings.summary import paths_beside_reference
+from wktriage.diagnosis.findings.summary import paths_with_reference
 from wktriage.diagnosis.signals.hosts import BUSY_CPU_SHARE
 from wktriage.diagnosis.text import join, show
 from wktriage.profiles.stacks import Frame
@@ -166,8 +166,12 @@ def supporting(case: Case) -> list[Run]:
 
     Those that only repeat the failure under investigation are left out.
     """
-    flaw = validity.worst_flaw(case.verdict)
-    again = flaw.kind if flaw and flaw.kind != "missing_evidence" else None
+    invalid_reason = validity.why_invalid(case.verdict)
+    again = (
+        invalid_reason.kind
+        if invalid_reason and invalid_reason.kind != "missing_evidence"
+        else None
+    )
     runs = case.document.series(CALL_SITE_SERIES).runs
     return [run for run in runs if not (run.flaw and run.flaw.kind == again)]
 
@@ -190,7 +194,7 @@ def share_of(site: CodeLocation, bundle: Bundle) -> float | None:
     """
     found = detectors.find(bundle, signals.compute(bundle))
     # The call site may have been found in samples or on the critical path, so both are searched.
-    if paths := paths_beside_reference(bundle, None):
+    if paths := paths_with_reference(bundle, None):
         found += detectors.find(bundle, signals.compute(bundle), paths=paths)
     kinds = WAITS if site["kind"] in WAITS else (site["kind"],)
     function = Frame(site["function"], site["file"], site["line"], own=True).declaration

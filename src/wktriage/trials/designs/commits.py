@@ -122,7 +122,7 @@ def _begin(
     # Runs of wkbench can't be side by side.
     together &= request.load is None or options.schedule == "together"
     for commit in commits:
-        case.keep(*bench.build(commit))
+        case.write_evidence(*bench.build(commit))
     share, snapshot = 1.0, None
     if together and question.expect is None:
         # Costs per message depend on the load, so all comparisons of a case use the same.

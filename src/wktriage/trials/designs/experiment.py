@@ -30,7 +30,7 @@ from wktriage.trials.decisions.evaluation import evaluate
 from wktriage.trials.designs.hypothesis import Options, registration_of
 from wktriage.trials.designs.validation import Control, refusals
 from wktriage.trials.engine import Plan
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 MOST_EQUAL_RUNS = 24
 """Maximum number of earlier runs read to measure the host's noise; each takes a second."""
@@ -53,7 +53,7 @@ def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration
             "from, or --extend <case> to continue an inconclusive experiment."
         )
     bundle = open_bundle(options.control, bench.runs_dir)
-    control = Control(bundle, judge(bundle), signals.compute(bundle))
+    control = Control(bundle, analyze(bundle), signals.compute(bundle))
     registration, impossible = registration_of(options, bench, control), []
     try:
         registration = replace(registration, inputs=digest(registration, bench))
@@ -102,9 +102,9 @@ def register(options: Options, bench: Bench) -> tuple[Case, int]:
     if case is None:
         case = Case.create(options.cases, registration.question, Subject(), options.case)
     if not case.evidence(VERDICT).is_file():
-        case.keep_verdict(judge(control))
+        case.keep_verdict(analyze(control))
     for name, output in built:
-        case.keep(name, output)
+        case.write_evidence(name, output)
     return case, case.register(registration)
 
 
@@ -114,7 +114,7 @@ def step(case: Case, number: int, bench: Bench) -> Plan | Experiment:
     Raises TamperedError for a bundle that was replaced or edited.
     """
     experiment, series = case.experiments[number - 1], _series(case, number)
-    if experiment.stopped or experiment.judged:
+    if experiment.stopped or experiment.final_evaluation:
         return experiment
     registration, done = experiment.registration, len(series.runs)
     looked = len(experiment.outcomes[-1].held.treatment) if experiment.outcomes else 0
@@ -127,12 +127,16 @@ def step(case: Case, number: int, bench: Bench) -> Plan | Experiment:
         clear = result.outcome is not Outcome.INCONCLUSIVE
         repeats = done // 2 if clear else experiment.repeats
         experiment = replace(experiment, outcomes=(*experiment.outcomes, result), repeats=repeats)
-    if experiment.stopped or experiment.judged:
+    if experiment.stopped or experiment.final_evaluation:
         method = f"{registration.variable}, run {registration.schedule}."
         rows = costs.rows(series.pairs, {})
         changes.publish(case, experiment.answer, method, series.pairs, rows, bench.runs_dir)
     case.change(number, experiment)
-    return experiment if experiment.stopped or experiment.judged else _plan(case, number, bench)
+    return (
+        experiment
+        if experiment.stopped or experiment.final_evaluation
+        else _plan(case, number, bench)
+    )
 
 
 def _series(case: Case, number: int) -> Series:

@@ -89,7 +89,7 @@ class Measurements:
     first: BundleRef
     passing: Bundle | None
     failing: Bundle | None
-    foreign: float | None
+    background: float | None
 
 
 @dataclass(frozen=True)
@@ -157,7 +157,7 @@ class RateSearch:
             return found
         if (further := self._further_run(found, runs)) is None:
             return found
-        disturbed_if = exclusion_rule(found.foreign, self.foreign_load)
+        disturbed_if = exclusion_rule(found.background, self.foreign_load)
         return _plan(*further, replace(rules, reference=found.first, disturbed_if=disturbed_if))
 
     def _further_run(
@@ -234,12 +234,12 @@ class RateSearch:
         if recovered is False and run.measured and run.failure is None:
             recovered = True  # in time for its window
         bundles, failing, failed_at = {passing.bundle_id: passing}, None, math.inf
-        flawed_rates = []
+        invalid_rates = []
         # Errors only count if no step overloaded the cluster, because they could be aftereffects.
         if run.flaw and not run.lacks_evidence and all(point.passed for point in points):
             window = _window_point(cached_verdict(passing.root), passed=False)
             points.append(replace(window, clean=False))
-            flawed_rates.append(window.rate)
+            invalid_rates.append(window.rate)
         for trial in later:
             each = trial.runs[0]
             bundle = each.bundle.unchanged(self.bench.runs_dir)
@@ -258,7 +258,7 @@ class RateSearch:
                 return _set_aside(case, trial, bundle)
             if each.flaw and not each.lacks_evidence:
                 passed = passed_as_step = False
-                flawed_rates.append(window.rate)
+                invalid_rates.append(window.rate)
             points += [*steps, replace(window, passed=passed, counts=passed or not passed_as_step)]
             if not (passed or passed_as_step):
                 failing, failed_at = bundle, window.rate
@@ -266,15 +266,15 @@ class RateSearch:
                 failing, failed_at = None, math.inf
             bundles[bundle.bundle_id] = bundle
         # Errors or a crash in a window void the steps that passed at its rate or above.
-        lowest = min(flawed_rates, default=math.inf)
+        lowest = min(invalid_rates, default=math.inf)
         points = [
             replace(p, counts=False) if p.passed and p.step and p.rate >= lowest else p
             for p in points
         ]
         found = Capacity(self.limit, self.max_rate, tuple(points), recovered)
-        foreign = run.values.get("foreign_cpu_of_host")
+        background = run.values.get("foreign_cpu_of_host")
         return Measurements(
-            found, bundles, run.bundle, passing if found.lower else None, failing, foreign
+            found, bundles, run.bundle, passing if found.lower else None, failing, background
         )
 
 

@@ -190,8 +190,8 @@ def why_unusable(bundle: Bundle) -> str | None:
     """Return why a run is of no use for a fit, as the end of a sentence; None if it is."""
     verdict = cached_verdict(bundle.root)
     if (short := scaling.shortfall(bundle) or _undelivered(bundle, verdict)) is None:
-        flaw = validity.worst_flaw(verdict)
-        return f"run {bundle.bundle_id} {flaw.text}." if flaw else None
+        invalid_reason = validity.why_invalid(verdict)
+        return f"run {bundle.bundle_id} {invalid_reason.text}." if invalid_reason else None
     why = f"{short} ({bundle.bundle_id})."
     # The headline would only say that evidence is missing, which does not explain the shortfall.
     if verdict["category"] == ABSTAIN:

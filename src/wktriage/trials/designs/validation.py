@@ -10,7 +10,13 @@ from typing import Any
 
 from wktriage.bundle import fingerprint
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.comparability import at, differing, fingerprint_of, measured_mode, other_class
+from wktriage.bundle.comparability import (
+    at,
+    differing,
+    fingerprint_of,
+    incompatibilities,
+    measured_mode,
+)
 from wktriage.case.registration import Registration, Variable, parse
 from wktriage.case.results import Outcome
 from wktriage.case.store import Case
@@ -80,7 +86,7 @@ def refusals(
     """
     variable, verdict, then = registration.variable, control.verdict, control.fingerprint
     scenario = control.bundle.scenario
-    found: dict[str, str | None] = {**other_class(then, {"inputs": treatment})}
+    found: dict[str, str | None] = {**incompatibilities(then, {"inputs": treatment})}
     if verdict["category"] == ABSTAIN:
         found["unclassified"] = (
             "The control could not be classified because its evidence is insufficient. Repeat "

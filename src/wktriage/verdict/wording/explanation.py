@@ -45,7 +45,7 @@ from wktriage.request import knobs
 from wktriage.verdict.wording import client, deliveries, findings
 from wktriage.verdict.wording.evidence_summary import evidence_lines
 from wktriage.verdict.wording.sentences import Sentence, SentenceContext, explanations, stated_value
-from wktriage.verdict.wording.templates import lacking, say, variable_names
+from wktriage.verdict.wording.templates import describe_gap, say, variable_names
 
 MAX_CITATIONS = 4
 """Maximum number of citations per reason."""
@@ -79,7 +79,7 @@ _MESSAGE_OR_ERROR = re.compile(r'\.go:\d+\t([^\t…]+)|"error": ?"([^"]+)')
 
 
 class Wording(NamedTuple):
-    """The parts of a verdict that are worded differently for a run and for pasted files."""
+    """The parts of a verdict that are worded differently for a run and for standalone files."""
 
     headline: str
     reasons: list[Reason]
@@ -249,7 +249,7 @@ def _headline(decision: Decision) -> str:
         return say(
             "healthy",
             no_leak_check=[
-                lacking(gap.why) for gap in decision.observed.gaps if gap.check == "heap_leaks"
+                describe_gap(gap.why) for gap in decision.observed.gaps if gap.check == "heap_leaks"
             ],
             count=len(decision.worth_fixing),
             first=next(map(findings.text, decision.worth_fixing), ""),
@@ -548,7 +548,7 @@ def unknowns(decision: Decision) -> list[Unknown]:
 
 
 def _gap_entry(gap: Gap) -> Unknown:
-    why = f"{clean(lacking(gap.why)).rstrip('.')}."
+    why = f"{clean(describe_gap(gap.why)).rstrip('.')}."
     return Unknown(signal=None, check=gap.check, due=gap.due, what=say("Gap", gap=gap), why=why)
 
 

@@ -36,10 +36,15 @@ def code_location(finding: Finding, *, is_cause: bool) -> CodeLocation:
 
 def worth_fixing(finding: Finding, gain: Gain) -> WorthFixing:
     """Return a finding's entry under ``findings`` in verdict.json, still without its command."""
-    said = say("Gain", changed=finding.changed, **gain._asdict())
+    sentence = say("Gain", changed=finding.changed, **gain._asdict())
     return {
         **_measured(finding),
-        "gain": {"of": gain.budget, "share": gain.share, "per_message": gain.amount, "text": said},
+        "gain": {
+            "of": gain.budget,
+            "share": gain.share,
+            "per_message": gain.amount,
+            "text": sentence,
+        },
         "command": None,
     }
 

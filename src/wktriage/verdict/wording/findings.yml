@@ -70,7 +70,7 @@ Logged: >-
   {%- if finding.frame.file %} at {{ finding.frame.file }}:{{ finding.frame.line }}{% endif %}
   {%- if failures %}, while {{ failures | counted('message') }} failed{% endif %}.
 Occurs: >-
-  {% with message=message, detailed=true, known_day='' %}The log has {% include 'pasted_message' %}.{% endwith %}
+  {% with message=message, detailed=true, known_day='' %}The log has {% include 'standalone_message' %}.{% endwith %}
 
 # detectors/leaks.py
 GoroutinesGrow: >-

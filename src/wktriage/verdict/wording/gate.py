@@ -141,7 +141,7 @@ def _next_step(
     if party == "nobody":
         return {**proposed, "action": say("gate_green_step"), "command": None, "experiment": None}
     by_hand = diagnosis.kind and proposed["by"] == "person"
-    lacks_files = party == "unknown" and bool(run.flaws)
+    lacks_files = party == "unknown" and bool(run.file_problems)
     # Attaching shows where time goes, which says nothing about a lost or damaged message.
     misdelivered = "recv_errors" in missed or any(n.startswith("deliveries_") for n in missed)
     action = say(

@@ -10,7 +10,7 @@ gate_criteria: >-
   {% elif party == 'nobody' %}The gate's thresholds are met at {{ value('offered_rate') }} sends/s:
   {{ run.share_over_limit('hot') | percent }} of the hot sends took over {{ run.limit('hot') | show('s') }}, and
   {{ run.share_over_limit('cold') | percent }} of the cold ones over {{ run.limit('cold') | show('s') }}.
-  {% elif run.flaws %}Some of the gate's files are missing or unreadable.
+  {% elif run.file_problems %}Some of the gate's files are missing or unreadable.
   {% else %}The available data shows no missed threshold.{% endif %}
 gate_limit: "{{ title }}{% if limit %} of {{ limit | show('s') }}{% endif %}"
 gate_slow: >-

@@ -9,14 +9,14 @@ from wktriage.diagnosis.findings.finding import Finding
 from wktriage.diagnosis.scaling.document import BlockCount, Fit, GrowthEntry, RunCitation
 from wktriage.diagnosis.scaling.fit import Runs
 from wktriage.verdict.wording import findings
-from wktriage.verdict.wording.templates import lacking
+from wktriage.verdict.wording.templates import describe_gap
 
 
 def fit(runs: Runs) -> Fit:
     """Return what grows in these runs; see ``scaling.fit``."""
     groups, as_expected, counted, unknown = scaling.fit(runs)
     found, expected = map(_entry, groups), (_entry([each]) for each in as_expected)
-    return Fit(tuple(runs.sizes), (*found,), (*expected,), counted, (*map(lacking, unknown),))
+    return Fit(tuple(runs.sizes), (*found,), (*expected,), counted, (*map(describe_gap, unknown),))
 
 
 def _entry(group: Sequence[Finding]) -> GrowthEntry:

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 FILES = (
     "findings.yml",
     "sentences.yml",
-    "pasted.yml",
+    "standalone.yml",
     "critical_path.yml",
     "growth.yml",
     "gaps.yml",
@@ -56,7 +56,7 @@ def variable_names(source: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys(n.name for n in tree.find_all(nodes.Name) if n.name in free))
 
 
-def lacking(lack: Lack) -> str:
+def describe_gap(lack: Lack) -> str:
     """Return what evidence is missing, with its template in gaps.yml."""
     return say(lack.code, **lack._asdict())
 

@@ -1,6 +1,6 @@
 """Measures how often a standalone log, dump or profile is analyzed correctly.
 
-    python -m tools.accuracy.pasted_score FOLDER    # with labels.jsonl
+    python -m tools.accuracy.standalone_score FOLDER    # with labels.jsonl
 
 A label has a ``file`` (or directory) and an optional ``twin``. ``must_name`` and ``must_not_name``
 list the texts that the answer must and must not contain, ignoring case. An answer is "right" if its
@@ -20,7 +20,7 @@ import click
 import msgspec
 
 from wktriage.core.errors import UsageError
-from wktriage.importers.archive import gathered
+from wktriage.importers.archive import open_input
 from wktriage.verdict.classification import verdict_of
 
 
@@ -36,7 +36,7 @@ class Label(msgspec.Struct, frozen=True):
 def score(path: Path, label: Label) -> tuple[str, str]:
     """Return the result for a file, and the headline that it got."""
     try:
-        with gathered([path]) as folder:
+        with open_input([path]) as folder:
             verdict = verdict_of(folder)
     except UsageError as error:
         return "refused", str(error)

@@ -18,7 +18,9 @@ from wktriage.diagnosis.detectors.waits import MayHoldItself
 from wktriage.diagnosis.document import NextExperiment, Reason
 from wktriage.diagnosis.findings.finding import WAITS, Finding, named
 from wktriage.diagnosis.findings.ranking import LISTED_PER_KIND, stands_out
-from wktriage.diagnosis.pasted import (
+from wktriage.diagnosis.reading import Reading
+from wktriage.diagnosis.scrapes import from_standalone_files
+from wktriage.diagnosis.standalone import (
     BENCHMARK,
     TABLE,
     UNKNOWN,
@@ -28,8 +30,6 @@ from wktriage.diagnosis.pasted import (
     profile_count,
     program_of,
 )
-from wktriage.diagnosis.reading import Reading
-from wktriage.diagnosis.scrapes import of_pasted
 from wktriage.diagnosis.text import TEXT_CAP, clean, counted, show
 from wktriage.profiles import stacks, waiting
 from wktriage.profiles.stacks import Stack
@@ -86,11 +86,11 @@ _PEER_FIELD = re.compile(
 
 
 def answer(reading: Reading, proposed: NextExperiment) -> explanation.Wording:
-    """Return what is said about pasted files."""
+    """Return what is said about standalone files."""
     decision = reading.decision
     bundle, listed, read = decision.bundle, decision.listed, _how_read(decision.bundle)
     of_runs = evidence_lines(bundle, decision.observed.signals, listed)
-    scraped = of_pasted(bundle)
+    scraped = from_standalone_files(bundle)
     first = next(iter(decision.worth_fixing or listed), None)
     if reading.paths and (first is None or is_on_path(first)):
         headline, action = critical_path.answer(reading.paths, first)
@@ -99,7 +99,9 @@ def answer(reading: Reading, proposed: NextExperiment) -> explanation.Wording:
         headline, action = scrapes.answer(scraped)
         step = _by_hand(proposed, action)
     elif (results := lines_read(bundle)[BENCHMARK]) and (not first or first.kind == "error"):
-        headline = say("pasted_benchmarks", results=results, error=first and findings.text(first))
+        headline = say(
+            "standalone_benchmarks", results=results, error=first and findings.text(first)
+        )
         step = _by_hand(proposed, say("benchstat"))
     else:
         headline, step = _headline(bundle, listed), _next_step(bundle, listed, proposed)
@@ -124,13 +126,15 @@ def _how_read(bundle: Bundle) -> str:
         messages = {journey: costs.messages for journey, costs in found.costs.items()}
         parts.append(say("path_read", read=found.files, unread=found.unread, messages=messages))
     if bundle.scrapes:
-        parts.append(say("scraped_read", times=of_pasted(bundle)))
+        parts.append(say("scraped_read", times=from_standalone_files(bundle)))
     if lines:
         files = f" in {len(bundle.texts)} files" if bundle.texts[1:] else ""
         kinds = ", ".join(f"{show(number)} {kind}" for kind, number in lines.items())
         parts.append(f"{counted(lines.total(), 'line')}{files}: {kinds}")
     if only_searched(bundle):
-        parts.append(f"after line {traces.IN_FULL}, only stacks and errors were searched for")
+        parts.append(
+            f"after line {traces.MAX_PARSED_LINES}, only stacks and errors were searched for"
+        )
     unread = bundle.topology.unread
     more = [f"{counted(len(unread) - LISTED_PER_KIND, 'more file')} left out"] * (
         len(unread) > LISTED_PER_KIND
@@ -153,15 +157,17 @@ def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
 def _quoted(bundle: Bundle, messages: Sequence[log_messages.Message], room: int) -> str:
     """List the first messages with their counts and times, in at most ``room`` characters."""
     text, quotes, lines = "", list[str](), lines_read(bundle)
-    read_until = traces.IN_FULL if messages and only_searched(bundle) else None
+    read_until = traces.MAX_PARSED_LINES if messages and only_searched(bundle) else None
     # Lines that were not read, or not understood, may have any level.
     understood = lines[UNKNOWN] <= (1 - UNDERSTOOD) * lines.total()
     all_read = understood and not (bundle.budget.left_out or bundle.topology.unread)
     for message in messages[:MOST_QUOTES]:
         day = f"{messages[0].first.rpartition(' ')[0]} " if quotes else ""
-        quotes.append(say("pasted_message", message=message, detailed=not quotes, known_day=day))
+        quotes.append(
+            say("standalone_message", message=message, detailed=not quotes, known_day=day)
+        )
         longer = say(
-            "pasted_messages",
+            "standalone_messages",
             quotes=quotes,
             total=len(messages),
             no_error_level=all_read and not any(m.entry.level in SEVERE[1:] for m in messages),
@@ -189,9 +195,9 @@ def _summary(bundle: Bundle, listed: Sequence[Finding]) -> str:
         # The longest wait in a block profile is usually idle, but it may be an exhausted pool.
         longest = max(listed, key=_blocked_seconds)
         if (seconds := _blocked_seconds(longest)) > _blocked_seconds(first) > 0:
-            text += f" {say('pasted_longer_wait', frame=longest.frame, seconds=seconds)}"
+            text += f" {say('standalone_longer_wait', frame=longest.frame, seconds=seconds)}"
         return say(
-            "pasted_finding",
+            "standalone_finding",
             minor=minor,
             goroutines=goroutines,
             text=text,
@@ -208,22 +214,22 @@ def _summary(bundle: Bundle, listed: Sequence[Finding]) -> str:
     ]
     if blocked := _longest_blocked(bundle):
         frame = stacks.blamed(blocked.frames, "")[0]
-        return say("pasted_long_wait", stack=blocked, frame=frame, goroutines=goroutines)
+        return say("standalone_long_wait", stack=blocked, frame=frame, goroutines=goroutines)
     if groups:
-        return say("pasted_stack", groups=groups[:2], goroutines=goroutines)
+        return say("standalone_stack", groups=groups[:2], goroutines=goroutines)
     tables = (profiles.table(bundle, file) for file in bundle.texts)
     if other := [table.kind for table in tables if table.rows and table.kind not in SAMPLE_TYPES]:
-        return say("pasted_table", kind=other[0])
+        return say("standalone_table", kind=other[0])
     if _has_only_empty_delays(bundle):
-        return say("pasted_no_delays")
+        return say("standalone_no_delays")
     if bundle.budget.left_out or bundle.topology.unread:
-        return say("pasted_unread")
+        return say("standalone_unread")
     if lines[UNKNOWN] > (1 - UNDERSTOOD) * lines.total():
-        return say("pasted_unknown", unknown=lines[UNKNOWN], lines=lines.total())
+        return say("standalone_unknown", unknown=lines[UNKNOWN], lines=lines.total())
     if seen and not any(stacks.owner(stack.frames) for stack in seen):
-        return say("pasted_foreign")
+        return say("standalone_no_own_code")
     return say(
-        "pasted_nothing",
+        "standalone_nothing",
         log=log_messages.distinct(bundle),
         goroutines=goroutines if seen else None,
         profile=lines[TABLE] or node.cpu or node.heaps or node.delays,

@@ -19,7 +19,7 @@ from tests.support import schemas, wrappings
 from tests.support.citations import verify_citation
 from tests.support.incidents import copied, recorded, wktriage
 from tests.support.wrappings import FIXTURES, INFO, REAL, real
-from tools.accuracy import pasted_score
+from tools.accuracy import standalone_score
 
 from wktriage.bundle import manifest, traces
 from wktriage.bundle.bundle import Bundle
@@ -29,9 +29,9 @@ from wktriage.core.budget import Budget
 from wktriage.core.errors import UsageError
 from wktriage.core.model import Citation
 from wktriage.diagnosis.document import Verdict
-from wktriage.importers.archive import gathered, unpack_bundle
+from wktriage.importers.archive import open_input, unpack_bundle
 from wktriage.plugin_support.exit_codes import exit_code
-from wktriage.verdict.classification import judge, verdict_of
+from wktriage.verdict.classification import analyze, verdict_of
 from wktriage.verdict.wording.templates import say
 
 PANIC = real("go/panic.log")
@@ -39,9 +39,9 @@ PANIC = real("go/panic.log")
 
 def of_files(*paths: Path) -> Verdict:
     """Return the verdict, whose citations must hold."""
-    with gathered(paths) as folder:
+    with open_input(paths) as folder:
         bundle = Bundle.open(folder)
-        verdict = judge(bundle)
+        verdict = analyze(bundle)
         for place in verdict["code_locations"]:
             assert not any(verify_citation(bundle, Citation(**c)) for c in place["citations"])
     return verdict
@@ -65,12 +65,12 @@ def entries(count: int, level: str = "error", **fields: object) -> str:
 
 
 def test_every_labelled_file_gets_its_answer(tmp_path: Path) -> None:
-    folder = unpack_bundle(FIXTURES / "pasted.tar.xz", tmp_path / "pasted")
-    scores = list(pasted_score.scores(folder))
+    folder = unpack_bundle(FIXTURES / "standalone.tar.xz", tmp_path / "pasted")
+    scores = list(standalone_score.scores(folder))
     assert len(scores) > 30
     assert [row for row in scores if row[1] != "right"] == []
-    other_line = pasted_score.Label("race.txt", ("book.go:89",))
-    assert pasted_score.score(folder / "race.txt", other_line)[0] == "wrong"
+    other_line = standalone_score.Label("race.txt", ("book.go:89",))
+    assert standalone_score.score(folder / "race.txt", other_line)[0] == "wrong"
 
 
 @functools.cache
@@ -136,7 +136,7 @@ def test_the_lines_of_two_containers_are_kept_apart() -> None:
     "ending", [PANIC, entries(1, "fatal", msg="no"), "load config: unknown key: a.b\n"], ids=len
 )
 def test_the_end_of_a_long_log_is_found_and_cited(ending: str) -> None:
-    lines = traces.IN_FULL + 5000
+    lines = traces.MAX_PARSED_LINES + 5000
     verdict = of_text(entries(9, "warn", msg="slow") + f"{INFO}\n" * (lines - 9) + ending)
     assert lines + 1 in [place["citations"][0]["line"] for place in verdict["code_locations"]]
 
@@ -152,7 +152,7 @@ def test_the_end_of_a_long_log_is_found_and_cited(ending: str) -> None:
 def test_a_fatal_entry_is_found_after_the_lines_that_are_read_in_full(
     line: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(traces, "IN_FULL", 20)
+    monkeypatch.setattr(traces, "MAX_PARSED_LINES", 20)
     verdict = of_text(f"{INFO}\n" * 50 + f"{line}\n" + f"{INFO}\n" * 50)
     assert verdict["code_locations"][0]["citations"][0]["line"] == 51
 
@@ -168,7 +168,7 @@ def test_the_search_of_a_long_log_finds_every_level_in_every_format(tmp_path: Pa
         for spelled in ({word, word.title(), word.lower()} if word[1:] else {word})
     ]
     (tmp_path / "app.log").write_bytes(b"\n".join(lines))
-    with gathered([tmp_path]) as folder:
+    with open_input([tmp_path]) as folder:
         bundle = Bundle.open(folder)
         found = {line for _, line in bundle.grep(bundle.texts[0], *log_entries.SEVERE_MARKS)}
     severe = {line for line in lines if log_entries.parse(line).level in log_entries.SEVERE}
@@ -179,7 +179,7 @@ def test_the_search_of_a_long_log_finds_every_level_in_every_format(tmp_path: Pa
 def test_a_long_log_is_only_called_clean_as_far_as_it_was_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(traces, "IN_FULL", 23)
+    monkeypatch.setattr(traces, "MAX_PARSED_LINES", 23)
     assert "line 23" not in of_text(f"{INFO}\n" * 23)["headline"]
     assert "line 23" in of_text(f"{INFO}\n" * 24)["headline"]
 
@@ -274,11 +274,11 @@ def test_nothing_found_needs_a_file_that_was_understood(tmp_path: Path) -> None:
     with pytest.raises(UsageError):
         of_text("at Main.run(Main.java)\n")
     (tmp_path / "a.log").write_text(quiet)
-    with gathered([tmp_path]) as folder:
+    with open_input([tmp_path]) as folder:
         now = [0.0]
         bundle = Bundle.open(folder, Budget(1, 500, lambda: now[0]))
         now[0] = 2.0
-        assert judge(bundle)["headline"] != nothing
+        assert analyze(bundle)["headline"] != nothing
 
 
 FATAL = '{"level":"fatal","ts":"2026-03-01T10:00:32Z","msg":"open db: no space left on device"}\n'
@@ -371,7 +371,7 @@ def test_a_zip_of_a_bundle_is_that_bundle(tmp_path: Path) -> None:
 
 
 def test_the_advice_follows_the_message() -> None:
-    scores = list(pasted_score.scores(FIXTURES / "pasted-advice"))
+    scores = list(standalone_score.scores(FIXTURES / "standalone-advice"))
     assert len(scores) > 10
     assert [row for row in scores if row[1] != "right"] == []
 
@@ -474,12 +474,12 @@ def test_a_small_dump_without_a_jam_gets_its_largest_group() -> None:
     assert all(text in headline for text in ("17", "(*Hub).run"))
 
 
-def test_a_table_that_is_not_judged_is_no_all_clear() -> None:
+def test_a_table_that_is_not_analyzed_is_no_all_clear() -> None:
     table = "Type: goroutine\nflat flat%\n 24 90% 90% 24 90% runtime.gopark\n"
-    assert of_text(table)["headline"] == say("pasted_table", kind="goroutine")
+    assert of_text(table)["headline"] == say("standalone_table", kind="goroutine")
 
 
-def test_nothing_is_said_about_a_run(tmp_path: Path) -> None:
+def test_nothing_is_reported_about_a_run(tmp_path: Path) -> None:
     (tmp_path / "a.log").write_text(PANIC)
     shown = wktriage("classify", tmp_path / "a.log", "--out", tmp_path / "out")[1]
     shown += wktriage("explain", tmp_path / "a.log")[1]

@@ -224,7 +224,7 @@ def _answer(verdict: Verdict) -> list[Row]:
     if place and place["file"]:
         short, whole = (f"{f}:{place['line']}" for f in (Path(place["file"]).name, place["file"]))
         headline = re.sub(rf"(?<=\(){re.escape(short)}\b", lambda _: whole, headline, count=1)
-    if queries.pasted_crash(verdict):
+    if queries.has_standalone_crash(verdict):
         return [(None, f"{_IN_CODE['panic']}  {headline}")]
     if queries.has_grown(verdict):
         state = "SLOWER"

@@ -1,13 +1,13 @@
 ---
-# The headline and the next step for standalone logs, dumps and profiles (pasted.py). The texts are Jinja templates.
+# The headline and the next step for standalone logs, dumps and profiles (standalone.py). The texts are Jinja templates.
 # In a next step, `line` is the function and the line of the first finding.
 
 # Headlines.
-pasted_finding: >-
+standalone_finding: >-
   {% if minor %}The dump has {{ goroutines | counted('goroutine') }}, and no large group of them is blocked.{% endif %}
   {{ text }} {% if before %}Just before the crash, the process logged "{{ before }}".{% endif %}
-pasted_longer_wait: Others waited for {{ seconds | show('s') }} in {{ frame | named }}, but they may only be idle.
-pasted_message: >-
+standalone_longer_wait: Others waited for {{ seconds | show('s') }} in {{ frame | named }}, but they may only be idle.
+standalone_message: >-
   {% set words = message.entry.words | clean(2000) %}
   {% set level = message.entry.level | lower | replace('guessed', '') | replace('warn', 'warning') %}
   {% set fields = message.shared.values() | reject('in', words) | list %}
@@ -23,13 +23,13 @@ pasted_message: >-
   {%- for field in fields[:4] %}, {{ field | clean }}{% endfor %}
   {%- for field in message.only_first[:2] if field not in words %}, first with {{ field | clean }}{% endfor %}
   {%- endif %})
-pasted_messages: >-
+standalone_messages: >-
   The log has {% if no_error_level %}no lines at error level. It has{% endif %}
   {% if total > quotes | length %}{{ total | show }} distinct messages, including:
   {% else %}{{ 'these messages' if quotes[1:] else 'this message' }}:{% endif %}
   {{ quotes | join('; ') }}.
   {% if read_until %}After line {{ read_until }}, a failure without a level may have been missed.{% endif %}
-pasted_stack: >-
+standalone_stack: >-
   {% set count, frame, activity = groups[0] %}
   {% if count > 1 %}
   Of {{ goroutines | counted('goroutine') }}, {{ count | show }} are in {{ frame | named }}
@@ -39,22 +39,22 @@ pasted_stack: >-
   The input has a stack trace in {{ frame | named }}{{ ' that waits for a lock' if activity == 'lock' }}, but no
   message that explains it.
   {% endif %}
-pasted_long_wait: >-
+standalone_long_wait: >-
   {% if goroutines > stack.value %}Of {{ goroutines | counted('goroutine') }}, {{ stack.value | show }}
   {% else %}{{ stack.value | counted('goroutine') }}{% endif %} {{ 'has' if stack.value == 1 else 'have' }} been blocked
   ({{ stack.state | clean(60) }}) in {{ frame | named }} for {{ 'up to' if stack.value > 1 }}
   {{ stack.minutes | counted('minute') }}. This may be a goroutine leak, unless the function is an idle loop.
-pasted_benchmarks: >-
+standalone_benchmarks: >-
   The input is the output of "go test -bench", with {{ results | counted('result') }}. wktriage does not analyze
   benchmark results. {{ error or '' }}
-pasted_table: >-
+standalone_table: >-
   The input is a pprof table of {{ kind or 'unknown' }} samples, which cannot be analyzed without their stacks.
-pasted_no_delays: The mutex or block profile is valid, but it has no samples.
-pasted_unread: Part of the input could not be read, so a problem may have been missed.
-pasted_unknown: >-
+standalone_no_delays: The mutex or block profile is valid, but it has no samples.
+standalone_unread: Part of the input could not be read, so a problem may have been missed.
+standalone_unknown: >-
   {{ unknown | show }} of {{ lines | counted('line') }} were not understood, so a problem may have been missed.
-pasted_foreign: No goroutine is in the program's own code, so the dump does not show where the program waits.
-pasted_nothing: >-
+standalone_no_own_code: No goroutine is in the program's own code, so the dump does not show where the program waits.
+standalone_nothing: >-
   {% if goroutines is not none %}No blocked work was found among {{ goroutines | counted('goroutine') }}.{% endif %}
   {% if profile %}No function of the program has a large share of the profile.{% endif %}
   {% if goroutines is none and not profile and not log %}The stack traces are too incomplete to be analyzed.{% endif %}

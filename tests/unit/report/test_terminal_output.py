@@ -1,4 +1,4 @@
-"""The rules of a screen. The wording of each recording's is in tests/fixtures/screens."""
+"""The rules of a screen. The wording of each recording's is in tests/fixtures/snapshots."""
 
 from __future__ import annotations
 
@@ -8,13 +8,16 @@ import pytest
 from tests.support.verdictfakes import verdict_with
 
 from wktriage.core.tables import table
-from wktriage.report.text import screen, verdict_text
+from wktriage.report.text import terminal_output, verdict_text
 
 STEP = {"variable": "users", "from": 1, "to": 2, "command": "wktriage triage --like run --users 2"}
 
 
-def commands(rows: list[screen.Row]) -> list[str]:
-    return [line.strip() for line in screen.lines((r for r in rows if r[0] == screen.COMMAND), 40)]
+def commands(rows: list[terminal_output.Row]) -> list[str]:
+    return [
+        line.strip()
+        for line in terminal_output.lines((r for r in rows if r[0] == terminal_output.COMMAND), 40)
+    ]
 
 
 def test_the_next_command_is_one_line_that_can_be_run_here(
@@ -26,7 +29,7 @@ def test_the_next_command_is_one_line_that_can_be_run_here(
     monkeypatch.setattr("sys.executable", str(ours.with_name("python")))
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PATH", "/nonexistent")
-    rows = screen.verdict_rows(
+    rows = terminal_output.verdict_rows(
         verdict_with(next_experiment=STEP), run="my run", stack={"i": "-i x"}
     )
     assert commands(rows) == [".venv/bin/wktriage triage --like 'my run' --users 2 -i x"]
@@ -36,12 +39,15 @@ def test_the_next_command_is_one_line_that_can_be_run_here(
 
 def test_a_command_on_old_data_says_which_data_it_goes_on_with() -> None:
     step = STEP | {"command": "wktriage triage --mode accumulated"}
-    assert "--data-root" in str(screen.verdict_rows(verdict_with(next_experiment=step)))
+    assert "--data-root" in str(terminal_output.verdict_rows(verdict_with(next_experiment=step)))
 
 
 def test_a_healthy_verdict_needs_no_step_and_gets_no_command() -> None:
     assert (
-        commands(screen.verdict_rows(verdict_with(category="healthy", next_experiment=STEP))) == []
+        commands(
+            terminal_output.verdict_rows(verdict_with(category="healthy", next_experiment=STEP))
+        )
+        == []
     )
 
 
@@ -53,7 +59,7 @@ def test_what_limits_the_answer_stays_however_long_the_rest_is(category: str) ->
         mismatches=["window.json was changed"],
         missing_metrics={"wukongim_gone_total": ["n1"]},
     )
-    shown = str(screen.verdict_rows(verdict))
+    shown = str(terminal_output.verdict_rows(verdict))
     assert "window.json" in shown
     assert "wukongim_gone_total" in shown
 
@@ -71,11 +77,11 @@ def test_only_an_event_is_certain() -> None:
 
 def test_only_a_text_with_a_label_is_indented_when_it_wraps() -> None:
     for label in (None, "because"):
-        second = screen.lines([(label, "word " * 30)], 40)[1]
+        second = terminal_output.lines([(label, "word " * 30)], 40)[1]
         assert second.startswith(" ") is bool(label)
 
 
-def test_a_table_keeps_its_columns_on_a_narrow_screen() -> None:
+def test_a_table_keeps_its_columns_on_a_narrow_terminal() -> None:
     rows = table(["function", "now"], [["f" * 50, "1 ms"], ["g", "10 ms"]], right=[1])
-    assert [len(line) for line in screen.lines(rows, 40)] == [65] * 3
+    assert [len(line) for line in terminal_output.lines(rows, 40)] == [65] * 3
     assert table(["function", "now"], []) == []

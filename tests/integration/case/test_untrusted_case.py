@@ -54,16 +54,16 @@ def test_their_commands_pages_and_links_are_not_passed_on(lab: Lab, case: Case) 
         page.write_text("<script>")
     assert case_page.links(lab.root / "runs" / "control", lab.root / "runs") == []
     lab.case().save(finding="Now it has our receipt.")
-    code, screen = shown(case)
+    code, printed = shown(case)
     html, markdown = ((case.directory / f"case.{kind}").read_text() for kind in ("html", "md"))
     assert (code, lab.case().document.foreign) == (0, True)
-    assert "curl" not in screen + html + markdown
+    assert "curl" not in printed + html + markdown
     assert re.findall('href="([^#"]+)', html) == ["data:,"]
     assert "[a](" not in markdown
 
 
 def test_our_own_case_keeps_its_next_steps_and_pages(lab: Lab, case: Case) -> None:
-    case.keep("difference.html", b"ours")
+    case.write_evidence("difference.html", b"ours")
     case.save(answer=Answer("unclear", "No.", ("wktriage runs",)))
     assert "wktriage runs" in shown(case)[1]
     assert "evidence/difference.html" in (case.directory / "case.html").read_text()

@@ -18,6 +18,6 @@ from wktriage.trials import validity
         ("interrupted-run", "missing_evidence"),
     ],
 )
-def test_a_slow_or_short_run_has_no_flaw_and_a_broken_one_has(incident: str, kind: str) -> None:
-    flaw = validity.worst_flaw(incidents.verdict(incident))
+def test_a_slow_or_short_run_is_valid_and_a_broken_one_is_not(incident: str, kind: str) -> None:
+    flaw = validity.why_invalid(incidents.verdict(incident))
     assert (flaw and flaw.kind) == kind

@@ -20,7 +20,7 @@ from wktriage.diagnosis.decision import rules, worth_fixing
 from wktriage.diagnosis.decision.drilldown import Diagnosis, Observations
 from wktriage.diagnosis.decision.result import Decision, conclude
 from wktriage.diagnosis.detectors.critical_path import OnPath
-from wktriage.diagnosis.document import PastedHypothesis
+from wktriage.diagnosis.document import StandaloneHypothesis
 from wktriage.diagnosis.findings.finding import Finding, Proof
 from wktriage.diagnosis.findings.ranking import ranked
 from wktriage.diagnosis.text import counted
@@ -71,7 +71,7 @@ def decide(bundle: Bundle, observed: Observations, *, has_traces: bool) -> Decis
 def choose_hypothesis(decision: Decision) -> str:
     """Return the name of the hypothesis about a crash, or of the one that asks for more files."""
     crashed = any(finding.kind == "panic" for finding in decision.listed[:1])
-    return (PastedHypothesis.CRASH if crashed else PastedHypothesis.COLLECT_MORE).value
+    return (StandaloneHypothesis.CRASH if crashed else StandaloneHypothesis.COLLECT_MORE).value
 
 
 def _classified(diagnosis: Diagnosis) -> Diagnosis:
@@ -122,7 +122,7 @@ def lines_read(bundle: Bundle) -> Counter[str]:
                 traces.read(bundle, file).lines,
                 profiles.table(bundle, file).lines,
             )
-            for number, line in islice(bundle.lines(file), traces.IN_FULL):
+            for number, line in islice(bundle.lines(file), traces.MAX_PARSED_LINES):
                 if number in in_stacks or number in in_table:
                     kinds[STACK if number in in_stacks else TABLE] += 1
                 elif text := unwrap(line).text.strip(b" \t\r`"):
@@ -136,7 +136,9 @@ def lines_read(bundle: Bundle) -> Counter[str]:
 
 def only_searched(bundle: Bundle) -> bool:
     """Return whether a file is so long that its end was only searched instead of parsed."""
-    return any(any(islice(bundle.lines(file), traces.IN_FULL, None)) for file in bundle.texts)
+    return any(
+        any(islice(bundle.lines(file), traces.MAX_PARSED_LINES, None)) for file in bundle.texts
+    )
 
 
 def profile_count(bundle: Bundle) -> int:

@@ -18,7 +18,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.cli import main
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis.verdict_files import dump, is_ours, target, write
-from wktriage.verdict.classification import judge
+from wktriage.verdict.classification import analyze
 
 SECRET, PASSWORD = "q7Zk2Wm9Xc4V", "hunter2-of-redis"
 RAW = "\x9b\x7f\u202e\x84"
@@ -65,7 +65,7 @@ def bundle(unpacked: Path, tmp_path: Path) -> Path:
 
 def test_its_secrets_are_in_no_output(tmp_path: Path) -> None:
     opened = Bundle.open(spoilt("disconnect1", tmp_path / "foreign"))
-    verdict = judge(opened)
+    verdict = analyze(opened)
     out = tmp_path / "out"
     write(out, verdict)
     report.write_all(opened, verdict, out)
@@ -150,7 +150,7 @@ def test_ours_is_what_really_lies_among_the_runs(bundle: Path, tmp_path: Path) -
 def test_derived_files_go_through_no_link(name: str, bundle: Path, tmp_path: Path) -> None:
     (bundle / name).symlink_to(tmp_path / "precious")
     opened = Bundle.open(bundle)
-    verdict = judge(opened)
+    verdict = analyze(opened)
     with pytest.raises(UsageError, match="not a regular file"):
         (write(bundle, verdict), report.write_all(opened, verdict, bundle))
     assert not (tmp_path / "precious").exists()
