@@ -13,7 +13,6 @@ from pathlib import Path
 
 import click
 
-from tools.accuracy import plain
 from wktriage.bundle.bundle import Bundle
 from wktriage.cli.main import main
 from wktriage.cli.output import say
@@ -73,9 +72,6 @@ class Result:
     confidence: float
     nodes: tuple[str, ...]
     component: str = "none"
-    plain: str = ""
-    """Category and nodes of the simple diagnosis in plain.py, for comparison."""
-    plain_nodes: tuple[str, ...] = ()
 
     @property
     def right(self) -> bool:
@@ -153,14 +149,12 @@ def run(chosen: Sequence[Case]) -> list[Result]:
         with opened(case) as path:
             bundle = Bundle.open(path)
             verdict = analyze(bundle)
-            first_thought = plain.analyze(bundle)
         result = Result(
             case,
             verdict["category"],
             float(verdict["confidence"]),
             tuple(verdict["nodes"]),
             verdict["component"],
-            *first_thought,
         )
         results.append(result)
     return results
@@ -233,12 +227,6 @@ def summary(results: Sequence[Result]) -> dict[str, Interval]:
         "healthy runs called healthy": wilson(
             sum(r.category == "healthy" for r in healthy), len(healthy)
         ),
-        "plain baseline: category accepted": wilson(
-            sum(r.case.accepts(r.plain) for r in results), len(results)
-        ),
-        "plain baseline: nodes right": wilson(
-            sum(set(r.plain_nodes) == set(r.case.nodes) for r in with_nodes), len(with_nodes)
-        ),
         "failing called healthy": wilson(
             sum(r.category == "healthy" for r in failing), len(failing)
         ),
@@ -273,7 +261,7 @@ def confusion(results: Sequence[Result]) -> dict[str, Counter[str]]:
 
 def report(results: Sequence[Result]) -> str:
     """Return the whole report as text."""
-    head = ["bundle", "label", "said", "conf.", "nodes", "component", "", "plain"]
+    head = ["bundle", "label", "said", "conf.", "nodes", "component", ""]
     rows = [
         [
             r.case.name,
@@ -283,7 +271,6 @@ def report(results: Sequence[Result]) -> str:
             ",".join(r.nodes) or "-",
             r.component,
             "right" if r.grounded else "WRONG",
-            r.plain or "-",
         ]
         for r in results
     ]

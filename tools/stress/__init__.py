@@ -1,1 +1,1 @@
-"""Checks that take too long for the test suite: damaged input, interruptions, mutants."""
+"""Checks that take too long for the test suite: damaged input and mutants."""
