@@ -13,7 +13,6 @@ from pathlib import Path
 
 import pytest
 from tests.support import fakebuild, incidents
-from tests.support.programs import extra
 from tests.support.repositories import commit, git
 from tests.support.searchmachine import LIGHT, Machine, allocating
 
@@ -133,7 +132,7 @@ def test_verify_fix_runs_the_test_the_comparison_and_the_scenarios(machine: Mach
     base = commit(machine.checkout, "base", cost_go=allocating(2), go_mod=module)
     fix = commit(machine.checkout, "fix", cost_go=allocating(1), cost_test_go=REGRESSION_TEST)
     case = proven_place(machine)
-    test = extra(regression_test="'go test . -run TestAllocations'", base="base", tests_from="fix")
+    test = ("--regression-test=go test . -run TestAllocations", "--base=base", "--tests-from=fix")
     where = ("--cases-dir", machine.folder / "cases", "--wukongim-checkout", machine.checkout)
     incidents.wktriage("case", "eligible", case.id, *where, *test)
     assert {each.id: each.met for each in machine.case.document.eligibility}["regression_test"]

@@ -19,7 +19,6 @@ from wktriage.case.store import VERDICT, Case
 from wktriage.core import categories, private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import runs_dir
-from wktriage.core.suggestions import did_you_mean
 from wktriage.diagnosis.advice.eligibility import names_failing_part
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean, join
@@ -29,15 +28,6 @@ SEMANTICS = "semantics.txt"
 PLAN = "verification-plan.json"
 ALWAYS = ("smoke-default", "sampled-correctness")
 """Scenarios to verify every fix with, besides the target."""
-ASKED = (
-    "regression_test",
-    "limit",
-    "wukongim_checkout",
-    "base",
-    "tests_from",
-    "because",
-    "semantics",
-)
 
 _LOCAL_ONLY = re.compile(
     r"(single[-_ ]?node|standalone|local[-_ ]?only|is_?local\b"
@@ -57,12 +47,10 @@ _LINE_SHOWN = 120
 def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
     """Check the conditions for a code change, and write them to the case.
 
-    With ``regression_test`` and ``wukongim_checkout``, the test is run on the base first. Raises
-    UsageError for invalid extra vars, and InfraError if git or go is missing.
+    ``asked`` contains the options of ``wktriage case eligible``. With ``regression_test`` and
+    ``wukongim_checkout``, the test is run on the base first. Raises UsageError for invalid options,
+    and InfraError if git or go is missing.
     """
-    for name in asked:
-        if name not in ASKED:
-            raise UsageError(f"unknown extra var {name!r}{did_you_mean(name, ASKED)}")
     because = str(asked.get("because") or "")
     scenarios = list(dict.fromkeys([case.verdict["scenario"]["name"], *ALWAYS]))
     if asked.get("regression_test"):
@@ -72,8 +60,8 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
             Path(str(asked["wukongim_checkout"])).expanduser().resolve(),
             str(asked.get("base") or _revision(case)),
             str(asked["regression_test"]),
-            asked.get("tests_from"),
-            asked.get("limit"),
+            asked.get("tests_from") or None,
+            asked.get("limit") or None,
         )
         case.write_evidence(BASE_TEST, msgspec.json.encode(ran))
         # The fix will be verified with the same test and these scenarios.
@@ -130,13 +118,9 @@ def _why_no_server_cause(verdict: Verdict) -> str | None:
     for stop in verdict["hard_stops"]:
         if stop["id"] == "client_is_the_limit":
             return str(stop["text"])
-    category, component, confidence = (
-        verdict["category"],
-        verdict["component"],
-        verdict["confidence"],
-    )
+    category, component = verdict["category"], verdict["component"]
     in_code = any(step["level"] == "code" for step in verdict["walk"])
-    if names_failing_part(category, component, confidence, in_code=in_code):
+    if names_failing_part(category, component, verdict["confidence"], in_code=in_code):
         return None
     meaning = categories.MEANINGS[category]
     return f"The verdict does not blame a part of the server with enough confidence. {meaning}"
@@ -227,12 +211,10 @@ def semantics_problem(diff: str) -> str | None:
             file = line.removeprefix("+++ ").removeprefix("b/").strip()
         elif line.startswith("+") and file.endswith(".go") and not file.endswith("_test.go"):
             code = line.removeprefix("+").split("//")[0]
-            for pattern, does in (
-                (_LOCAL_ONLY, "adds a local-only branch"),
-                (_WEAKER, "weakens durability or quorum"),
-            ):
-                if pattern.search(code):
-                    return f"{file} {does}: {clean(code, _LINE_SHOWN)}"
+            if _LOCAL_ONLY.search(code):
+                return f"{file} adds a local-only branch: {clean(code, _LINE_SHOWN)}"
+            if _WEAKER.search(code):
+                return f"{file} weakens durability or quorum: {clean(code, _LINE_SHOWN)}"
     return None
 
 

@@ -88,9 +88,8 @@ def run(
     UsageError for an invalid ref or command, and InfraError if git or go is missing.
     """
     environment, words = command_words(command)
-    if (limit is not None) != any(
-        word.startswith(("-bench=", "--bench=")) or word in ("-bench", "--bench") for word in words
-    ):
+    is_benchmark = any(word.partition("=")[0] in ("-bench", "--bench") for word in words)
+    if is_benchmark != (limit is not None):
         raise UsageError(
             "-bench and --limit must be used together. For a benchmark, add a limit such as "
             "--limit '500 B/op'."
@@ -108,17 +107,8 @@ def run(
     result, tests, output = next((a for a in seen if a[0] is not Result.PASSED), seen[0])
     if len({(attempt[0], attempt[1]) for attempt in seen}) > 1:
         result = Result.FLAKY
-    return TestRun(
-        command,
-        ref,
-        commit,
-        result,
-        tests,
-        redact_output(output[:OUTPUT_CAP].encode("utf-8", "replace"), "", os.environ).decode(
-            "utf-8", "replace"
-        ),
-        limit,
-    )
+    redacted = redact_output(output[:OUTPUT_CAP].encode("utf-8", "replace"), "", os.environ)
+    return TestRun(command, ref, commit, result, tests, redacted.decode("utf-8", "replace"), limit)
 
 
 def command_words(command: str) -> tuple[dict[str, str], list[str]]:
@@ -184,14 +174,13 @@ def read_events(text: str, limit: str | None = None) -> Attempt:
         return Result.DOES_NOT_COMPILE, (), rest
     if "panic: test timed out" in everything:
         return Result.TIMED_OUT, tuple(sorted(failed)), rest
-    if limit is not None and not failed and not ended["fail package"]:
+    if ended["fail package"] and not failed:
+        return Result.CRASHED, tuple(sorted(ended["fail package"])), rest
+    if limit is not None and not failed:
         return _benchmarks(everything, limit)
-    for result, tests in ((Result.FAILED, failed), (Result.PASSED, ended["pass"])):
-        if result is Result.PASSED and ended["fail package"]:
-            return Result.CRASHED, tuple(sorted(ended["fail package"])), rest
-        if tests:
-            shown = "".join(line for test in sorted(tests) for line in printed[test])
-            return result, tuple(sorted(tests)), shown
+    if tests := tuple(sorted(failed or ended["pass"])):
+        shown = "".join(line for test in tests for line in printed[test])
+        return Result.FAILED if failed else Result.PASSED, tests, shown
     return Result.NO_SUCH_TEST, (), rest
 
 

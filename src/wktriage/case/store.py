@@ -13,6 +13,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
+from itertools import chain, count
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -54,11 +55,8 @@ class Case:
         now = utc_now()
         words = re.sub(r"[^a-z0-9]+", "-", question.lower())[:40].strip("-")
         name = f"{now[:10].replace('-', '')}-{words or 'case'}"
-        free = (
-            n
-            for n in (name, *(f"{name}-{i}" for i in range(2, 1000)))
-            if n not in {path.name for path in cases.glob("*")}
-        )
+        taken = {path.name for path in cases.glob("*")}
+        free = (n for n in chain([name], (f"{name}-{i}" for i in count(2))) if n not in taken)
         case = cls(cases / (case_id or next(free)), CaseFile("", question, now, VERSION, request))
         if not _ID.match(case_id or "new"):
             raise UsageError(f"case={case_id}: must be lower-case letters, digits and hyphens")
@@ -276,27 +274,12 @@ def readable(directory: Path) -> list[Case]:
     return [case for _, case in cases(directory) if isinstance(case, Case)]
 
 
-def find(directory: Path, case_id: str | None, request: Subject) -> Case | None:
-    """Return the case with this id, or None.
-
-    Without an id, return the newest trusted case for the same request.
-    """
-    if case_id is not None:
-        return Case.load(directory, case_id) if (directory / case_id / NAME).exists() else None
-    ours = (case for case in readable(directory) if not case.document.foreign)
-    return next((case for case in ours if case.document.request == request), None)
+def find(directory: Path, case_id: str) -> Case | None:
+    """Return the case with this id, or None if there is none. Raises like :meth:`Case.load`."""
+    return Case.load(directory, case_id) if (directory / case_id / NAME).exists() else None
 
 
-def find_or_create(
-    directory: Path, case_id: str | None, request: Subject, question: str, *, dry: bool
-) -> Case | None:
-    """Return the case with this id or for the same request, or create one.
-
-    If ``dry`` is true, None is returned instead of creating a case. Raises UsageError if the case
-    with this id belongs to another request.
-    """
-    case = find(directory, case_id, request)
-    if case is None:
-        return None if dry else Case.create(directory, question, request, case_id)
-    case.require_same(case.document.request, request)
-    return case
+def newest(directory: Path, request: Subject) -> Case | None:
+    """Return the newest trusted case for a request, or None."""
+    trusted = (case for case in readable(directory) if not case.document.foreign)
+    return next((case for case in trusted if case.document.request == request), None)

@@ -111,7 +111,6 @@ DIRECTORY = click.Path(exists=True, file_okay=False, path_type=Path)
 CASES = partial(
     click.option,
     "--cases-dir",
-    "cases_dir",
     help="The directory in which cases are stored. Default: cases/.",
     callback=lambda _context, _parameter, named: named or work_dir() / "cases",
 )

@@ -76,10 +76,7 @@ def _plain(value: object) -> str | int | float:
 
 def shown(path: Path) -> str:
     """Return the path for messages: relative to the project if it is inside."""
-    try:
-        return path.relative_to(PROJECT).as_posix()
-    except ValueError:
-        return str(path)
+    return str(path.relative_to(PROJECT) if path.is_relative_to(PROJECT) else path)
 
 
 def convert(raw: object, kind: type[T], where: str, error: type[TriageError] = UsageError) -> T:
@@ -160,7 +157,6 @@ def _explained(raw: object, kind: type[Any]) -> str | None:
     if not errors:
         return None
     error = _first(errors)
-    place, tag = list(error.absolute_path), None
     while error.validator == "anyOf":
         by_member: dict[Any, list[ValidationError]] = {}
         for inner in error.context or ():
@@ -170,15 +166,14 @@ def _explained(raw: object, kind: type[Any]) -> str | None:
             tag, kinds = union["propertyName"], list(union["mapping"])
             value = error.instance.get(tag) if isinstance(error.instance, Mapping) else None
             if value not in kinds:
-                return _at([*place, tag], _not_allowed(value, kinds))
+                return _at([*error.absolute_path, tag], _not_allowed(value, kinds))
             meant = by_member[kinds.index(value)]
         else:
             meant = next((e for e in by_member.values() if not _is_other_type(e)), [])
         if not meant:
             break
         error = _first(meant)
-        place = list(error.absolute_path)
-    return _at(place, _reason(error))
+    return _at(error.absolute_path, _reason(error))
 
 
 def _first(errors: Iterable[ValidationError]) -> ValidationError:

@@ -28,5 +28,3 @@ class UnknownSignalError(LookupError):
 
 class InfraError(TriageError):
     """The machine, the container engine or the stack failed."""
-
-    exit_code = 6

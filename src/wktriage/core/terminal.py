@@ -22,21 +22,14 @@ _OUTSIDE_ASCII = re.compile("[\x80-\U0010ffff]")
 
 def drives(character: str) -> bool:
     """Return whether a character can control a terminal, or is invisible on it."""
-    if character == " ":
-        return False
-    return (
-        unicodedata.category(character) in _UNSAFE_CATEGORIES
-        or _INVISIBLE.match(character) is not None
-    )
+    unsafe = character != " " and unicodedata.category(character) in _UNSAFE_CATEGORIES
+    return unsafe or _INVISIBLE.match(character) is not None
 
 
 def visible(text: str) -> str:
     """Return the text with unsafe characters as escapes; newlines and tabs stay."""
     return _ODD.sub(
-        lambda m: (
-            m[0].encode("unicode_escape", "surrogatepass").decode("ascii") if drives(m[0]) else m[0]
-        ),
-        text.replace("\r\n", "\n"),
+        lambda m: ascii(m[0])[1:-1] if drives(m[0]) else m[0], text.replace("\r\n", "\n")
     )
 
 

@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-import math
-import re
 import time
 from datetime import UTC, datetime
-
-_FRACTION = re.compile(r"\.(\d{6})\d+")
 
 
 def parse_time(value: object) -> float | None:
@@ -15,13 +11,8 @@ def parse_time(value: object) -> float | None:
     if not isinstance(value, str) or not 10 <= len(value) <= 40:
         return None
     try:
-        parsed = datetime.fromisoformat(_FRACTION.sub(r".\1", value))
-    except ValueError:
-        return None
-    if parsed.tzinfo is None:
-        parsed = parsed.replace(tzinfo=UTC)
-    try:
-        return parsed.timestamp()
+        parsed = datetime.fromisoformat(value)
+        return parsed.replace(tzinfo=parsed.tzinfo or UTC).timestamp()
     except (OverflowError, ValueError):
         return None
 
@@ -33,7 +24,7 @@ def utc_now() -> str:
 
 def iso(epoch: float | None) -> str | None:
     """Convert epoch seconds to ISO 8601 in UTC, with milliseconds and Z; None if out of range."""
-    if epoch is None or not math.isfinite(epoch) or not 0 <= epoch < 253402300799:
+    if epoch is None or not 0 <= epoch < 253402300799:
         return None
     moment = datetime.fromtimestamp(round(epoch * 1000) / 1000, tz=UTC)
-    return moment.strftime("%Y-%m-%dT%H:%M:%S.") + f"{moment.microsecond // 1000:03d}Z"
+    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -49,9 +49,8 @@ def unwrap(line: bytes) -> Line:
     """Return a line without its wrappings, which may be nested."""
     source = stamp = b""
     for _ in range(3):
-        if (
-            0x1B in line or 0x23 in line or 0x5E in line or 0xC2 in line
-        ):  # ESC, #, ^, no-break space
+        # Most lines have no ESC, "#", "^" or no-break space, so they skip the slow replacements.
+        if 0x1B in line or 0x23 in line or 0x5E in line or 0xC2 in line:
             line = _COLOUR.sub(b"", line)
             for written, meant in _REPLACED:
                 line = line.replace(written, meant)

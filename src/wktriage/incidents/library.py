@@ -2,8 +2,8 @@
 
 Each ``incidents/<id>.tar.xz`` is a bundle, and ``incidents/labels.jsonl`` records what really
 happened in it. The labels are stored outside the archives so that the analysis cannot see them. The
-incidents in ``incidents/shared/`` use WuKongIM's plain layout and have no baseline run, so
-``incidents/shared.yml`` assigns them one.
+incidents in ``incidents/shared/`` use WuKongIM's plain layout and were recorded without a baseline
+run, so their labels name a healthy recording as a substitute.
 """
 
 from __future__ import annotations
@@ -21,13 +21,12 @@ from wkreplay.recording import Recording
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.manifest import ENDED_BY
 from wktriage.bundle.readers import status
-from wktriage.core.declarations import Declared, convert
+from wktriage.core.declarations import convert
 from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
 from wktriage.core.paths import cache_dir
 from wktriage.core.suggestions import did_you_mean
-from wktriage.core.yaml_files import load_typed
-from wktriage.importers.archive import unpack_bundle, unpack_cached
+from wktriage.importers.archive import unpack_cached
 from wktriage.incidents import labels
 from wktriage.request.verification import OPTIONS as VERIFICATION_OPTIONS
 from wktriage.request.verification import ClientOptions, recorded_options
@@ -69,13 +68,6 @@ class Incident(labels.Label, frozen=True, kw_only=True):
         return labels.Label(*(getattr(self, name) for name in labels.Label.__struct_fields__))
 
 
-class Shared(Declared, frozen=True):
-    """The contents of incidents/shared.yml, which adds to the labels of shared incidents."""
-
-    baseline: str | None = None
-    titles: dict[str, str] = msgspec.field(default_factory=dict)
-
-
 @dataclass(frozen=True)
 class Recorded:
     """The settings with which an incident was recorded. A replay cannot change them.
@@ -103,14 +95,10 @@ def list_incidents(root: Path) -> list[Incident]:
     Raises UsageError for an invalid label.
     """
     incidents = []
-    file = root / "shared.yml"
-    extra = load_typed(file, Shared) if file.is_file() else Shared()
-    for directory, overrides in ((root, Shared()), (root / "shared", extra)):
+    for directory in (root, root / "shared"):
         path = directory / labels.LABELS
         for label in labels.read(path) if path.is_file() else ():
-            known = msgspec.structs.asdict(label)
-            known["title"] = label.title or overrides.titles.get(label.bundle) or label.fault
-            known["baseline"] = label.baseline or overrides.baseline
+            known = msgspec.structs.asdict(label) | {"title": label.title or label.fault}
             archive = directory / f"{label.bundle}.tar.xz"
             incidents.append(Incident(**known, archive=archive, shared=directory != root))
     return incidents
@@ -126,14 +114,6 @@ def find_incident(root: Path, name: str) -> Incident:
             return incident
     hint = did_you_mean(name, [incident.bundle for incident in known])
     raise UsageError(f"no incident {name!r} (`wktriage incidents` lists them){hint}")
-
-
-def unpack(incident: Incident, target: Path) -> Path:
-    """Unpack the bundle of an incident as the new directory ``target``.
-
-    Raises UsageError when ``target`` exists or the archive is unsafe.
-    """
-    return unpack_bundle(incident.archive, target)
 
 
 def unpacked(incident: Incident, cache: Path) -> Path:
@@ -246,37 +226,31 @@ def _settings(values: Mapping[str, Any]) -> str:
 
 
 def _default(root: Path, asked: Mapping[str, Any]) -> str:
-    """Choose the default incident for a request.
+    """Choose the incident for a request that names none. Raises UsageError if none is recorded.
 
     An installed wheel includes only a few incidents.
     """
     if asked.get("counters"):
         name = WITH_COUNTERS.format(users=asked.get("users"), duration=asked.get("duration"))
-        if not (root / f"{name}.tar.xz").is_file():
-            raise UsageError(
-                "not recorded: counters at this size. Only scale --along users with the default "
-                "sizes can be replayed. For anything else, use a real cluster (-i "
-                "inventory/processes)."
-            )
-        return name
-    if "fault" in asked:
+        missing = (
+            "counters at this size. Only scale --along users with the default sizes can be "
+            "replayed. For anything else, use a real cluster (-i inventory/processes)."
+        )
+    elif "fault" in asked:
         name = WITH_FAULT.format(fault=asked["fault"])
-        if not (root / f"{name}.tar.xz").is_file():
-            raise UsageError(
-                f"not recorded: fault={asked['fault']}. Choose a recorded fault "
-                "(wktriage incidents), or use a real cluster (-i inventory/compose)"
-            )
-        return name
-    if "steps" in asked:
+        missing = (
+            f"fault={asked['fault']}. Choose a recorded fault (wktriage incidents), or use a real "
+            "cluster (-i inventory/compose)."
+        )
+    elif "steps" in asked:
         name = WITH_STEPS[asked["steps"]["confirm"]]
-        if not (root / f"{name}.tar.xz").is_file():
-            raise UsageError(
-                "not recorded: a capacity search. Its recordings are only included in the source "
-                "repository of wktriage."
-            )
-        return name
-    name = OF_SCENARIO.get(str(asked.get("scenario")), DEFAULT)
-    return name if (root / f"{name}.tar.xz").is_file() else DEFAULT
+        missing = "a capacity search. Only the source repository of wktriage has its recordings."
+    else:
+        name = OF_SCENARIO.get(str(asked.get("scenario")), DEFAULT)
+        return name if (root / f"{name}.tar.xz").is_file() else DEFAULT
+    if not (root / f"{name}.tar.xz").is_file():
+        raise UsageError(f"not recorded: {missing}")
+    return name
 
 
 def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
@@ -296,12 +270,9 @@ def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
             f"See its verdict: wktriage classify {incident.bundle}"
         )
     request = check_request(incident, recorded(bundle_dir), asked)
-    request |= {"archive": str(incident.archive), "bundle_dir": str(bundle_dir)}
-    name = incident.baseline
-    return {
-        **request,
-        "baseline_dir": str(unpacked(find_incident(root, name), cache)) if name else None,
-    }
+    baseline = incident.baseline and str(unpacked(find_incident(root, incident.baseline), cache))
+    files = {"archive": str(incident.archive), "bundle_dir": str(bundle_dir)}
+    return {**request, **files, "baseline_dir": baseline}
 
 
 def recording_for(project: Path, original: Bundle, inputs: Mapping[str, Any]) -> Incident:

@@ -10,9 +10,8 @@ from typing import Any, ClassVar, Self
 import msgspec
 
 from wktriage.core.errors import UsageError
-from wktriage.core.suggestions import did_you_mean
 from wktriage.request import verification
-from wktriage.request.request import KNOWN, UNCHECKED_PREFIXES
+from wktriage.request.request import KNOWN, check_names
 from wktriage.request.workload import KEYS
 
 LOAD = (
@@ -78,9 +77,7 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
         # Ansible passes its own subclasses of str and int: convert them to plain values.
         plain = json.loads(json.dumps({k: v for k, v in extra_vars.items() if v not in (None, "")}))
         own = cls.names()
-        for name in plain:
-            if name not in own and name not in KNOWN and not name.startswith(UNCHECKED_PREFIXES):
-                raise UsageError(f"unknown extra var {name!r}{did_you_mean(name, [*own, *KNOWN])}")
+        check_names(plain, [*own, *KNOWN])
         chosen = {name: _text(plain[name]) for name in own if name in plain}
         run = {name: value for name, value in plain.items() if name in KNOWN}
         try:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 import re
 import secrets
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
@@ -50,18 +50,7 @@ two cores handle this rate without errors.
 SIMULATOR_RATE = "simulator"
 """The connect_rate that keeps the simulator's own setting, as older runs did by default."""
 TEXTS = frozenset(
-    {
-        codes.COMMAND,
-        "expect",
-        "falsified_if",
-        "stop_if",
-        "statement",
-        "question",
-        "because",
-        "regression_test",
-        "limit",
-        "semantics",
-    }
+    {codes.COMMAND, "expect", "falsified_if", "stop_if", "statement", "question", "because"}
 )
 """Extra vars that contain free text, and must not be split at spaces as Ansible would do."""
 
@@ -276,11 +265,11 @@ def new_bundle_id(scenario: str) -> str:
     return f"{datetime.now(UTC):%Y%m%dT%H%M%SZ}-{scenario}-{secrets.token_hex(2)}"
 
 
-def check_names(names: Iterable[str]) -> None:
+def check_names(names: Iterable[str], known: Collection[str] = KNOWN) -> None:
     """Raise UsageError for an unknown extra var, which is most likely misspelt."""
     for name in names:
         if not name.startswith(UNCHECKED_PREFIXES):
-            require_known(name, KNOWN, "unknown extra var")
+            require_known(name, known, "unknown extra var")
 
 
 @dataclass(frozen=True)
@@ -342,10 +331,7 @@ class RequestBuilder:
 
     def integer(self, name: str, default: int, low: int, high: int) -> int:
         """Return a whole number from ``low`` to ``high``."""
-        value = _as_int(name, self.values.get(name, default))
-        if not low <= value <= high:
-            raise UsageError(f"{name}={value}: must be a whole number from {low} to {high}")
-        return value
+        return whole_number(name, self.values.get(name, default), low, high)
 
     def boolean(self, name: str) -> bool:
         """Return a flag; it is false by default."""
@@ -564,13 +550,17 @@ def given(raw: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in raw.items() if value is not None and value != ""}
 
 
+def whole_number(name: str, value: Any, low: int, high: int) -> int:
+    """Parse the value of an option. Raises UsageError unless it is from ``low`` to ``high``."""
+    if not low <= (number := _as_int(name, value)) <= high:
+        raise UsageError(f"{name}={number}: must be a whole number from {low} to {high}")
+    return number
+
+
 def _as_int(name: str, value: Any) -> int:
-    # Exclude bool, which is a subclass of int. Convert Ansible's int subclass to a plain int.
-    if isinstance(value, int) and not isinstance(value, bool):
-        return int(value)
-    if isinstance(value, str) and re.fullmatch(r"-?\d{1,18}", value):
-        return int(value)
-    raise UsageError(f"{name}={value!r}: must be a whole number")
+    if not re.fullmatch(r"-?\d{1,18}", str(value)):
+        raise UsageError(f"{name}={value!r}: must be a whole number")
+    return int(value)
 
 
 def _as_number(name: str, value: Any) -> float:

@@ -20,41 +20,30 @@ class Key(NamedTuple):
 
     ``variable`` is the simulator's environment variable, or None if the setting exists only in its
     configuration file. ``status`` is the field name under ``config`` in the /status response.
-    ``unit`` is shown to users. ``kind`` is integer, rate, duration or text. ``minimum`` restricts
-    integers, and ``choices`` restricts text values.
+    ``kind`` is integer, rate, duration or text. ``minimum`` restricts integers, and ``choices``
+    restricts text values.
     """
 
     name: str
     variable: str | None
     status: str
-    unit: str
     kind: str
     minimum: int | None = None
     choices: tuple[str, ...] = ()
 
 
 _USER_KEYS = (
-    Key("users", "WK_SIM_USERS", "total_users", "users", "integer", 1),
-    Key("person_channels", "WK_SIM_PERSON_CHANNELS", "person_channels", "channels", "integer", 0),
-    Key("group_channels", "WK_SIM_GROUP_CHANNELS", "group_channels", "channels", "integer", 0),
-    Key(
-        "group_members", "WK_SIM_GROUP_MEMBERS", "group_members", "users per channel", "integer", 0
-    ),
-    Key("rate", "WK_SIM_RATE", "person_rate_per_channel", "messages/s per channel", "rate"),
-    Key(
-        "concurrency",
-        "WK_SIM_TRAFFIC_CONCURRENCY",
-        "concurrency",
-        "messages in flight per stream",
-        "integer",
-        0,
-    ),
-    Key("warmup", "WK_SIM_WARMUP", "warmup", "seconds, a Go duration", "duration"),
+    Key("users", "WK_SIM_USERS", "total_users", "integer", 1),
+    Key("person_channels", "WK_SIM_PERSON_CHANNELS", "person_channels", "integer", 0),
+    Key("group_channels", "WK_SIM_GROUP_CHANNELS", "group_channels", "integer", 0),
+    Key("group_members", "WK_SIM_GROUP_MEMBERS", "group_members", "integer", 0),
+    Key("rate", "WK_SIM_RATE", "person_rate_per_channel", "rate"),
+    Key("concurrency", "WK_SIM_TRAFFIC_CONCURRENCY", "concurrency", "integer", 0),
+    Key("warmup", "WK_SIM_WARMUP", "warmup", "duration"),
     Key(
         "verify_recv",
         "WK_SIM_VERIFY_RECV",
         "verify_recv",
-        "which received messages are checked",
         "text",
         choices=("none", "sampled", "full"),
     ),
@@ -62,8 +51,8 @@ _USER_KEYS = (
 """Keys that the user may set."""
 
 _INTERNAL_KEYS = (
-    Key("uid_prefix", "WK_SIM_UID_PREFIX", "uid_prefix", "prefix of every user id", "text"),
-    Key("connect_rate", None, "connect_rate", "users per second", "integer"),
+    Key("uid_prefix", "WK_SIM_UID_PREFIX", "uid_prefix", "text"),
+    Key("connect_rate", None, "connect_rate", "integer"),
 )
 """Keys that the harness sets."""
 

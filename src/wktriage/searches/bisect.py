@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from wktriage.case.document import MOVED, Answer, Comparison, Run, comparison_series
 from wktriage.case.registration import Side, parse
 from wktriage.case.results import Effect
-from wktriage.case.store import Case, find_or_create
+from wktriage.case.store import Case
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.report.cases import case_text
@@ -74,7 +74,7 @@ class Bisect(Search[Options]):
         subject = options.subject(self.bench, "bisect", good.commit, bad.commit, expect=expect)
         what = f"made {expect} differ" if expect else "changed the cost per message"
         question = f"Which commit between {options.good} and {options.bad} {what}?"
-        return find_or_create(options.cases, options.case, subject, question, dry=dry)
+        return self.open_case(subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
         """Return the next trial of the bisection, or the answer.
@@ -118,9 +118,8 @@ class Bisect(Search[Options]):
 
 def _check_good(case: Case, expect: str | None) -> None:
     """Refuse after the good commit's first run, if that misses the expectation."""
-    counted = case.document.series(
-        comparison_series(*case.document.request.commits, expect)
-    ).counted
+    series = comparison_series(*case.document.request.commits, expect)
+    counted = case.document.series(series).counted
     if expect and len(counted) == 1:
         run = counted[0].runs[0]
         if not run.passed:
@@ -134,10 +133,8 @@ def _check_good(case: Case, expect: str | None) -> None:
 
 def _fails(case: Case, compared: Comparison, side: Side) -> bool:
     """Return whether most runs of a side failed."""
-    return (
-        fmean(bool(run.failure) for run in case.document.series(compared.series).counted_runs(side))
-        > 0.5
-    )
+    runs = case.document.series(compared.series).counted_runs(side)
+    return fmean(bool(run.failure) for run in runs) > 0.5
 
 
 def _clearest(case: Case, whole: Comparison) -> Effect | None:

@@ -15,7 +15,7 @@ from wktriage.bundle.comparability import is_lighter
 from wktriage.case.capacity import NAME, Capacity, RatePoint
 from wktriage.case.document import Answer, Run, Subject
 from wktriage.case.registration import BACKGROUND_LOAD
-from wktriage.case.store import VERDICT, Case, find, find_or_create
+from wktriage.case.store import VERDICT, Case
 from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.findings.evidence import usage
@@ -70,14 +70,11 @@ class FindCapacity(search.Search[Options]):
         )
 
     def begin(self, *, dry: bool) -> Case | None:
-        options = self.options
         self._search.check()
-        run = {name: value for name, value in options.public_run.items() if name in LOAD}
+        run = {name: value for name, value in self.options.public_run.items() if name in LOAD}
         subject = Subject("capacity", run=run, asked=self._search.asked, inputs=self._search.inputs)
-        earlier = find(options.cases, None, subject)
-        if not dry and options.case is None and earlier and earlier.document.answer:
-            return Case.create(options.cases, QUESTION, subject)  # it may be another build now
-        return find_or_create(options.cases, options.case, subject, QUESTION, dry=dry)
+        # The build may have changed since an earlier answer.
+        return self.open_case(subject, QUESTION, dry=dry, reuse_answer=False)
 
     def step(self, case: Case) -> Plan | Answer:
         found = self._search.step(case)

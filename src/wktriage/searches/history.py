@@ -20,7 +20,7 @@ from wktriage.case.document import LIMITS, MOVED, WEAK, Answer, Comparison, Run
 from wktriage.case.history import Change, Revision
 from wktriage.case.registration import Side
 from wktriage.case.results import known
-from wktriage.case.store import Case, find_or_create
+from wktriage.case.store import Case
 from wktriage.core import commands, git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
@@ -62,13 +62,9 @@ class HistorySearch(Search[Options]):
     EXIT_CODES = {"same": 0, "changed": 0}
 
     def begin(self, *, dry: bool) -> Case | None:
-        options = self.options
-        _revisions(options, self.bench)
-        subject, question = (
-            options.subject(self.bench, "history"),
-            "How did the cost per message change over time?",
-        )
-        case = find_or_create(options.cases, options.case, subject, question, dry=dry)
+        _revisions(self.options, self.bench)
+        subject = self.options.subject(self.bench, "history")
+        case = self.open_case(subject, "How did the cost per message change over time?", dry=dry)
         if case is not None and not dry:
             # Failed builds are tried again: a compiler may have been missing, or the network down.
             earlier = history.read(case)
@@ -184,10 +180,8 @@ def _revisions(options: Options, bench: Bench) -> list[git.Commit]:
         code = bench.code(last or "HEAD" if range_ else first)
         repository = Path(code.repository)
         if range_:
-            between = [
-                each.hash for each in git.commits(repository, bench.code(first).commit, code.commit)
-            ]
-            hashes += between[:: options.every] + between[-1:]
+            between = git.commits(repository, bench.code(first).commit, code.commit)
+            hashes += [each.hash for each in between[:: options.every] + between[-1:]]
         else:
             hashes.append(code.commit)
     if len(set(hashes)) < 2:

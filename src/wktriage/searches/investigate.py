@@ -30,7 +30,7 @@ from wktriage.core import commands
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.durations import parse_duration
 from wktriage.core.errors import UsageError
-from wktriage.core.suggestions import did_you_mean
+from wktriage.core.suggestions import require_known
 from wktriage.diagnosis.text import counted
 from wktriage.redaction import HIDDEN
 from wktriage.report.text import verdict_text
@@ -84,11 +84,7 @@ class Options(search.ComparisonOptions, frozen=True):
         """What may be changed. Raises UsageError for anything else."""
         names = [name.strip() for name in self.may_change.split(",") if name.strip()]
         for name in names:
-            if name not in MAY_CHANGE:
-                hint = did_you_mean(name, MAY_CHANGE)
-                raise UsageError(
-                    f"may_change={name}: must be one or more of {', '.join(MAY_CHANGE)}{hint}"
-                )
+            require_known(name, MAY_CHANGE, "may_change does not accept")
         return tuple(name for name in MAY_CHANGE if name in names)
 
     def stored(self) -> dict[str, Any]:
@@ -154,11 +150,9 @@ class Investigate(Search[Options]):
             )
         subject = Subject("investigate", asked=options.stored())
         subject = replace(subject, inputs=self._inputs(subject))
-        found = store.find(options.cases, None, subject)
+        found = store.newest(options.cases, subject)
         answer = found.document.answer if found else None
-        if found is not None and (
-            answer is None or answer.outcome in (OUT_OF_TIME, engine.DISTURBED)
-        ):
+        if found and (answer is None or answer.outcome in (OUT_OF_TIME, engine.DISTURBED)):
             return found
         question = options.function and f"Is {options.function} worth a fix?"
         if options.bundle is None:
@@ -280,11 +274,9 @@ class Investigate(Search[Options]):
                 return Answer("isolated", f"The cause is {cause.variable}. {cause.statement}")
             pairs = last.final_evaluation.more_pairs if last.final_evaluation else None
             # Don't extend it if the user asked for too few runs to decide anything.
-            if (
-                repeats < REPEATS
-                or not pairs
-                or self._seconds(case, control, 2 * pairs) > self._left
-            ):
+            if repeats < REPEATS or not pairs:
+                break
+            if self._seconds(case, control, 2 * pairs) > self._left:
                 break
             case.extend(number, pairs)
         return self._next_cause(case, control, only, repeats)

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from wktriage.case.document import MOVED, Answer, Run
 from wktriage.case.registration import Side
-from wktriage.case.store import Case, find, find_or_create
+from wktriage.case.store import Case
 from wktriage.core import git
 from wktriage.core.errors import UsageError
 from wktriage.diagnosis import signals
@@ -90,11 +90,9 @@ class Regress(Search[Options]):
             self.bench.say(f"Both revisions come from the repository {head.repository}.")
         question = f"Is {named_head or 'the working tree'} worse than {options.base}?"
         if self._measures_noise(base.commit, head.commit):
-            question = NOISE
-            earlier = find(options.cases, None, subject)
-            if not dry and options.case is None and earlier and earlier.document.answer:
-                return Case.create(options.cases, question, subject)  # the machine may have changed
-        return find_or_create(options.cases, options.case, subject, question, dry=dry)
+            # The machine may have changed since an earlier answer.
+            return self.open_case(subject, NOISE, dry=dry, reuse_answer=False)
+        return self.open_case(subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
         """Return the next pair of runs, or the answer.

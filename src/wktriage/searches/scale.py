@@ -90,7 +90,7 @@ class Scale(Search[Options]):
     def begin(self, *, dry: bool) -> Case | None:
         options, run = self.options, self._run()
         along, planned = options.along or DEFAULT, options.planned
-        case = store.find(options.cases, options.case, Subject()) if options.case else None
+        case = store.find(options.cases, options.case) if options.case else None
         if case and case.document.request.program == "scale":
             along = options.along or case.document.request.run["along"]
             planned = planned if options.sizes else tuple(case.document.request.run["sizes"])
@@ -108,7 +108,7 @@ class Scale(Search[Options]):
             # Options such as fail_on may differ: ``inputs`` covers those that change a result.
             case.require_same(replace(case.document.request, asked=subject.asked), subject)
             return case
-        earlier = store.find(options.cases, None, subject)
+        earlier = store.newest(options.cases, subject)
         if earlier and not (options.case or earlier.document.answer or earlier.document.growth):
             return earlier
         question = f"What grows with the {DIMENSIONS[along].items}?"
@@ -146,13 +146,8 @@ class Scale(Search[Options]):
         runs, failed = found
         largest, fit = runs.bundles[-1], growth_words.fit(runs)
         at = self.options.at or EXTRAPOLATION_FACTOR * fit.sizes[-1]
-        growth = Growth(
-            case.document.request.run["along"],
-            tuple(ladder.planned),
-            BundleRef.from_bundle(largest),
-            fit,
-            at,
-        )
+        along = case.document.request.run["along"]
+        growth = Growth(along, tuple(ladder.planned), BundleRef.from_bundle(largest), fit, at)
         case.keep_verdict(cached_verdict(largest.root))
         case.save(growth=growth)
         if checkout := self.bench.stack.get(codes.REPOSITORY):

@@ -96,8 +96,6 @@ def fitted(share: float, used: float, busy: float) -> float:
     """
     if busy > FULL_CPU_SHARE and used > BUSY_CPU_SHARE * busy:
         return share * TARGET_CPU_SHARE / used
-    return (
-        min(1.0, share * TARGET_CPU_SHARE / max(used, busy))
-        if used < MIN_CPU_SHARE and busy < TARGET_CPU_SHARE
-        else share
-    )
+    if used < MIN_CPU_SHARE and busy < TARGET_CPU_SHARE:
+        return min(1.0, share * TARGET_CPU_SHARE / max(used, busy))
+    return share

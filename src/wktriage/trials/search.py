@@ -7,9 +7,9 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Annotated, Any, ClassVar, Generic, TypeVar
 
-import msgspec
 from msgspec import Meta
 
+from wktriage.case import store
 from wktriage.case.document import Answer, Run, Subject, Trial
 from wktriage.case.registration import BACKGROUND_LOAD
 from wktriage.case.store import Case
@@ -64,7 +64,7 @@ class ComparisonOptions(Options, frozen=True):
     foreign_load: BackgroundLoad = BACKGROUND_LOAD
 
     def subject(
-        self, bench: Bench, search: str, base: str = "", head: str = "", **more: Any
+        self, bench: Bench, search: str, base: str = "", head: str = "", expect: str | None = None
     ) -> Subject:
         """Return what identifies a search over these commits, without secrets.
 
@@ -72,10 +72,8 @@ class ComparisonOptions(Options, frozen=True):
         """
         run = {name: value for name, value in self.public_run.items() if name in LOAD}
         build = codes.digest(str(self.run.get(codes.COMMAND)))
-        subject = Subject(
-            search, (base, head), build, self.schedule, run=run, inputs=bench.digest(self.run)
-        )
-        return msgspec.structs.replace(subject, **more)
+        inputs = bench.digest(self.run)
+        return Subject(search, (base, head), build, self.schedule, expect, run, inputs=inputs)
 
 
 OptionsT = TypeVar("OptionsT", bound=Options)
@@ -88,9 +86,6 @@ class Search(ABC, Generic[OptionsT]):
 
     A new object is created for every step, so state must be stored in the case. The exceptions are
     ``last``, the trial that has just finished, and ``elapsed``, the command's run time in seconds.
-
-    A new object is made for every step, so all that it knows of earlier steps is in the case, but
-    for ``last``, the trial that has just finished, and the ``elapsed`` seconds of this command.
     """
 
     OPTIONS: type[OptionsT]
@@ -113,6 +108,22 @@ class Search(ABC, Generic[OptionsT]):
 
         Raises UsageError.
         """
+
+    def open_case(
+        self, subject: Subject, question: str, *, dry: bool, reuse_answer: bool = True
+    ) -> Case | None:
+        """Return the case that ``--case`` names, the newest case for the subject, or a new case.
+
+        If ``reuse_answer`` is false, a finished case is only returned if the user names it. If
+        ``dry`` is true, None is returned instead of a new case. Raises UsageError if the named case
+        has another subject.
+        """
+        cases, case_id = self.options.cases, self.options.case
+        case = store.find(cases, case_id) if case_id else store.newest(cases, subject)
+        if case and (case_id or reuse_answer or not case.document.answer):
+            case.require_same(case.document.request, subject)
+            return case
+        return None if dry else Case.create(cases, question, subject, case_id)
 
     @abstractmethod
     def step(self, case: Case) -> Plan | Answer:

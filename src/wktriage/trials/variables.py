@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import copy
-import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -14,7 +13,7 @@ from wktriage.core.suggestions import did_you_mean
 from wktriage.redaction import HIDDEN, redact_text
 from wktriage.request import code as codes
 from wktriage.request import knobs
-from wktriage.request.request import NODE_ENV
+from wktriage.request.request import NODE_ENV, whole_number
 from wktriage.run.bench import CONNECT_RATE, START_AT_ONCE, scenario_of
 
 _SHIPPED = frozenset({"", "not set", "shipped", "default", "none", "unset"})
@@ -31,7 +30,7 @@ def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
     text = str(value).strip()
     after: Setting = text
     if knob is None and name == CONNECT_RATE:
-        after = _whole(name, text, 1, 100_000)
+        after = whole_number(name, text, 1, 100_000)
         variable = Variable(name, "stack", name, inputs.get(name), after)
     elif name == START_AT_ONCE:
         if text.lower() not in ("true", "false"):
@@ -100,7 +99,7 @@ def _checked(knob: knobs.Knob, text: str) -> str:
         raise UsageError(f"{knob.name}={text}: must be one of {', '.join(allowed)}")
     low, high = knob.minimum, knob.maximum
     if knob.type == "integer":
-        return str(_whole(knob.name, text, int(low or 0), int(high or 2**31)))
+        return str(whole_number(knob.name, text, int(low or 0), int(high or 2**31)))
     if knob.type in ("rate", "duration"):
         number = parse_rate(text) if knob.type == "rate" else parse_duration(text)
         if number is None or number < (low or 0) or (high is not None and number > high):
@@ -108,9 +107,3 @@ def _checked(knob: knobs.Knob, text: str) -> str:
             limits = f", from {low or 0:g}" + (f" to {high:g}" if high is not None else "")
             raise UsageError(f"{knob.name}={text}: must be a {knob.type} such as {example}{limits}")
     return text
-
-
-def _whole(name: str, text: str, low: int, high: int) -> int:
-    if not re.fullmatch(r"-?\d{1,12}", text) or not low <= int(text) <= high:
-        raise UsageError(f"{name}={text}: must be a whole number from {low} to {high}")
-    return int(text)

@@ -74,7 +74,7 @@ def test_their_options_are_not_taken_and_their_answer_is_not_found(lab: Lab, cas
     doctored(case, request={"program": "investigate", "asked": {"run": run}})
     options = Options(case=case.id, cases_dir=str(case.directory.parent))
     assert Investigate(options, lab.bench).options.run == {}
-    assert store.find(case.directory.parent, None, lab.case().document.request) is None
+    assert store.newest(case.directory.parent, lab.case().document.request) is None
 
 
 def test_their_experiment_sets_no_unknown_setting(lab: Lab, case: Case) -> None:

@@ -135,7 +135,7 @@ def test_it_may_begin_with_a_bundle(lab: Lab) -> None:
 @pytest.mark.parametrize(
     ("given", "says"),
     [
-        ({"may_change": "code"}, "must be one or more of"),
+        ({"may_change": "code"}, "may_change"),
         ({"may_change": "worklod"}, "did you mean 'workload'"),
         ({"budget": "soon"}, "a time such as 45m"),
     ],

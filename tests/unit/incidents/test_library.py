@@ -16,13 +16,14 @@ from tools.lab import packing
 from wkreplay.__main__ import main
 from wktriage.bundle import manifest
 from wktriage.core.errors import UsageError
+from wktriage.importers.archive import unpack_bundle
 from wktriage.incidents import library
 
 
 def test_packed_incident_comes_back_whole(project: Path) -> None:
     found = library.find_incident(project / "incidents", "made-up")
     assert found == incident(project / "incidents")
-    bundle = library.unpack(found, project / "out")
+    bundle = unpack_bundle(found.archive, project / "out")
     before = {p.relative_to(FIXTURES / "full") for p in (FIXTURES / "full").rglob("*")}
     after = {p.relative_to(bundle) for p in bundle.rglob("*")}
     assert after == before
@@ -40,7 +41,7 @@ def test_packing_leaves_links_and_derived_files_out(tmp_path: Path) -> None:
     (source / "verdict.json").write_text("{}")
     (source / "logs" / "link.log").symlink_to("/etc/hostname")
     packing.pack(source, incident(tmp_path / "incidents"))
-    bundle = library.unpack(incident(tmp_path / "incidents"), tmp_path / "out")
+    bundle = unpack_bundle(incident(tmp_path / "incidents").archive, tmp_path / "out")
     assert not (bundle / "verdict.json").exists()
     assert not (bundle / "logs" / "link.log").exists()
     assert (source / "verdict.json").exists()
@@ -51,14 +52,13 @@ def test_unknown_incident_gets_a_suggestion(project: Path) -> None:
         library.find_incident(project / "incidents", "madeup")
 
 
-def test_shared_incidents_get_title_and_baseline_from_adjacent_files(tmp_path: Path) -> None:
+def test_a_shared_incident_without_a_title_is_listed_by_its_fault(tmp_path: Path) -> None:
     shared = tmp_path / "shared"
     shared.mkdir()
     row = {"bundle": "p01", "label": "send_path", "fault": "paused", "scenario": "smoke-small"}
     (shared / "labels.jsonl").write_text(json.dumps(row) + "\n")
-    (tmp_path / "shared.yml").write_text("baseline: h02\ntitles: {p01: One node paused}\n")
     (found,) = library.list_incidents(tmp_path)
-    assert (found.title, found.baseline, found.shared) == ("One node paused", "h02", True)
+    assert (found.title, found.shared) == ("paused", True)
 
 
 @pytest.mark.parametrize(
@@ -121,8 +121,8 @@ def test_nothing_to_replay_is_not_packed(tmp_path: Path) -> None:
 
 
 def test_the_label_is_not_in_the_archive(project: Path) -> None:
-    bundle = library.unpack(
-        library.find_incident(project / "incidents", "made-up"), project / "out"
+    bundle = unpack_bundle(
+        library.find_incident(project / "incidents", "made-up").archive, project / "out"
     )
     everything = b"".join(p.read_bytes() for p in bundle.rglob("*") if p.is_file())
     assert b"send_path" not in everything
@@ -157,5 +157,5 @@ def test_packing_leaves_the_name_of_the_go_module_alone(tmp_path: Path) -> None:
     dump = "main.main()\n\tgithub.com/WuKongIM/WuKongIM/cmd/wukongim/main.go:15 +0x13\n"
     (source / "pprof/node1-goroutine.txt").write_text(dump)
     packing.pack(source, incident(tmp_path / "incidents"))
-    bundle = library.unpack(incident(tmp_path / "incidents"), tmp_path / "out")
+    bundle = unpack_bundle(incident(tmp_path / "incidents").archive, tmp_path / "out")
     assert (bundle / "pprof/node1-goroutine.txt").read_text() == dump

@@ -47,18 +47,18 @@ COMPARISONS = 30
 @click.command()
 @EVIDENCE
 @click.option(
-    "--prometheus", metavar="URL", help=("Analyze a past time range from this Prometheus server.")
+    "--prometheus", metavar="URL", help="Analyze a past time range from this Prometheus server."
 )
 @click.option(
     "--selector",
     default="",
-    help=('Prometheus labels that select one cluster, such as job="prod".'),
+    help='Prometheus labels that select one cluster, such as job="prod".',
 )
 @click.option(
     "--from",
     "start",
     type=moment,
-    help=("The start of the time range: a UTC time, or a duration such as 20m for 20 minutes ago."),
+    help="The start of the time range: a UTC time, or a duration such as 20m for 20 minutes ago.",
 )
 @click.option("--to", "end", type=moment, help="The end of the time range. Default: now.")
 @click.option("--good", type=moment, help="The start of a healthy time range to compare with.")
@@ -72,7 +72,7 @@ COMPARISONS = 30
 @click.option(
     "--revision",
     metavar="REF",
-    help=("The git revision that was running. Default: the revision recorded in BUNDLE."),
+    help="The git revision that was running. Default: the revision recorded in BUNDLE.",
 )
 @click.option(
     "--fail-on",
@@ -84,13 +84,13 @@ COMPARISONS = 30
 @click.option(
     "--out",
     type=directory,
-    help=("Write verdict.json, summary.md and report.html to this directory."),
+    help="Write verdict.json, summary.md and report.html to this directory.",
 )
 @click.option(
     "--runs-dir",
     type=directory,
     default=paths.runs_dir,
-    help=("The directory in which runs are stored. Default: runs/."),
+    help="The directory in which runs are stored. Default: runs/.",
 )
 @budget_options()
 def classify(

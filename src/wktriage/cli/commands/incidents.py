@@ -13,6 +13,7 @@ from wktriage.core.commands import runnable
 from wktriage.core.paths import INSTALLED, PROJECT, cache_dir
 from wktriage.core.tables import aligned
 from wktriage.diagnosis.text import counted
+from wktriage.importers.archive import unpack_bundle
 from wktriage.incidents import library
 
 INCIDENTS = PROJECT / "incidents"
@@ -81,5 +82,5 @@ def show_command(incident_id: str) -> None:
 @click.argument("target", type=click.Path(path_type=Path))
 def unpack_command(incident_id: str, target: Path) -> None:
     """Unpack an incident's bundle into a new directory TARGET."""
-    library.unpack(library.find_incident(INCIDENTS, incident_id), target)
+    unpack_bundle(library.find_incident(INCIDENTS, incident_id).archive, target)
     say(str(target))

@@ -24,10 +24,7 @@ from wktriage.report.text.verdict_text import left_on_hosts
 PURPOSES = ("target", "baseline", "experiment", "lab")
 CLASSES = (*CATEGORIES, "not classified")
 _RUNS = click.option(
-    "--runs-dir",
-    "runs_dir",
-    type=DIRECTORY,
-    help=("The directory in which runs are stored. Default: runs/."),
+    "--runs-dir", type=DIRECTORY, help="The directory in which runs are stored. Default: runs/."
 )
 
 

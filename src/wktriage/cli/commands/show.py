@@ -90,11 +90,8 @@ def _write_reports(run: Path, more: Sequence[Path]) -> Path:
     from wktriage.verdict.classification import analyze
 
     out = run.resolve()
-    if (
-        more
-        or not run.is_dir()
-        or not any(verdict_files.is_ours(out, place) for place in runs_dirs())
-    ):
+    ours = run.is_dir() and any(verdict_files.is_ours(out, place) for place in runs_dirs())
+    if more or not ours:
         out = cache_dir() / "reports" / hashlib.sha256(bytes(out)).hexdigest()[:12]
     # Evidence from elsewhere may contain secrets, so only the reports are kept.
     with bundle_of([run, *more]) as directory:
@@ -117,7 +114,7 @@ def _write_reports(run: Path, more: Sequence[Path]) -> Path:
 @click.option(
     "--metrics",
     is_flag=True,
-    help=("Print the metrics in OpenMetrics format instead of writing an archive."),
+    help="Print the metrics in OpenMetrics format instead of writing an archive.",
 )
 @budget_options(EXPORT_SECONDS)
 def export_command(

@@ -21,7 +21,7 @@ def triage(collect_only: bool, **options: list[str]) -> int:
     ATTACH, AS_JSON, *run_options(["scenario", "mode", "port_offset", *sorted(UNPREFIXED_OPTIONS)])
 )
 @click.option(
-    "--remember", is_flag=True, help=("Replace the saved settings with the values in this command.")
+    "--remember", is_flag=True, help="Replace the saved settings with the values in this command."
 )
 @click.option("--forget", is_flag=True, help="Delete all saved settings and exit.")
 def check(remember: bool, forget: bool, **options: list[str]) -> int:

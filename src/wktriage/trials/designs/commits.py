@@ -98,9 +98,9 @@ def step(
     if current.answer and (current.answer.outcome != costs.UNCLEAR or len(series.pairs) >= most):
         return current
     if len(series.runs) % 2 == 0:
-        if len(case.document.comparisons) == 1 and question.expect is None:
-            current = _probed(case, current)
         if question.expect is None:
+            if len(case.document.comparisons) == 1:
+                current = _probed(case, current)
             changes.record_waits(case, current.series, bench.runs_dir)
         current = _decided(case, current, question, most, options, bench)
     return current if current.answer else _plan(case, current, question, most, options, bench)

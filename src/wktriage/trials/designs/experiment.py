@@ -214,7 +214,7 @@ def supporting(series: Series) -> list[Run]:
 def _case_of(options: Options, registration: Registration) -> Case | None:
     """Return the case that the options name, or else the newest one with the same control."""
     if options.case is not None:
-        return store.find(options.cases, options.case, Subject())
+        return store.find(options.cases, options.case)
     for case in store.readable(options.cases):
         controls = [each.registration.control.manifest_sha256 for each in case.experiments]
         if registration.control.manifest_sha256 in controls and not case.document.foreign:

@@ -169,6 +169,7 @@ class Ladder:
         dimension = DIMENSIONS[self.along]
         left = 1 if short else max(1, len(self.planned) - len(earlier)) + dimension.has_short_run
         without = counts.read(self._open(earlier[0])) if len(earlier) == MIN_SIZES - 1 else None
+        note = f"statement counts are missing, so only profiles are analyzed ({without})"
         return Plan(
             self._series(size, short=short),
             f"run {'the fix ' * bool(self.exactly)}with {size} {dimension.items}"
@@ -177,11 +178,7 @@ class Ladder:
             Rules(earlier[0].bundle, varied=dimension.varied) if earlier else Rules(),
             left=(left, left),
             purpose=baseline.SCALE,
-            introduction=[
-                f"statement counts are missing, so only profiles are analyzed ({without})"
-            ]
-            if isinstance(without, str)
-            else (),
+            introduction=[note] if isinstance(without, str) else (),
             reported=len(earlier) >= MIN_SIZES - 1 and not short,
         )
 
@@ -205,10 +202,8 @@ def _undelivered(bundle: Bundle, verdict: Verdict) -> str | None:
 
     The verdict can't be asked, since it counts deliveries that are still queued as merely late.
     """
-    load, delivered = (
-        workload.valid(bundle.workload),
-        validity.value(verdict, "deliveries_per_message"),
-    )
+    load = workload.valid(bundle.workload)
+    delivered = validity.value(verdict, "deliveries_per_message")
     if delivered is None or len(load) < len(workload.KEYS):
         return None
     persons, groups = load["person_channels"], load["group_channels"]
@@ -238,15 +233,13 @@ def like_control(growth: Growth, bench: Bench, changed: Mapping[str, Any] | None
 def finding(growth: Growth, function: str | None) -> GrowthEntry:
     """Return the first finding, or the one that the user named. Raises UsageError without one."""
     findings = growth.fit.findings
-    found = next(
-        (cost for cost in findings if (function or "") in cost.function + cost.label), None
+    for cost in findings:
+        if (function or "") in cost.function + cost.label:
+            return cost
+    names = join([cost.name for cost in findings]) or "none"
+    raise UsageError(
+        f"This case has no finding {function or 'to test'}. Its findings are: {names}."
     )
-    if found is None:
-        names = join([cost.name for cost in findings]) or "none"
-        raise UsageError(
-            f"This case has no finding {function or 'to test'}. Its findings are: {names}."
-        )
-    return found
 
 
 def digest(bench: Bench, run: Mapping[str, Any], along: str, planned: Sequence[int]) -> str:
@@ -333,9 +326,8 @@ def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> 
     # Samples are noisy, so their fit can miss what it found before. Without the growth of the last
     # step, the cost would have fallen.
     smaller, larger = before.fit.sizes[-2:]
-    if cost.kind != "statements" and value > cost.values[-1] * (smaller / larger) ** (
-        EXCESS_EXPONENT / 2
-    ):
+    limit = cost.values[-1] * (smaller / larger) ** (EXCESS_EXPONENT / 2)
+    if cost.kind != "statements" and value > limit:
         now, then = (amount(each, cost.unit) for each in (value, cost.values[-1]))
         return (
             f"At the largest size, {cost.name} costs {now} with the fix, compared with {then} "
