@@ -1,4 +1,4 @@
-# What a person types: make setup, make triage, make test.
+# The main targets are make setup, make triage, make test.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -7,15 +7,15 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 INCIDENT ?=
-# More than a small machine has cores: the long tests mostly wait for a replay.
+# This may exceed the number of cores, because the long tests mostly wait for a replay.
 JOBS ?= 4
-# Many images set this. Then every command, and every task of a playbook, compiles its code again.
+# Many container images set this variable, which makes every command and task recompile its code.
 unexport PYTHONDONTWRITEBYTECODE
 
 # The code that is shipped to hosts.
 HOST_CODE = plugins/modules plugins/module_utils src/wkcollect src/wkload src/wkreplay
 
-# The locks name every package. They are compiled on all cores.
+# The lock files list all transitive dependencies. Bytecode is compiled on all cores.
 PIP_INSTALL = $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-deps --no-compile
 COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-version 3.11 \
   --generate-hashes --no-emit-index-url --no-emit-find-links --no-header --extra build
@@ -25,32 +25,32 @@ COMPILE = $(BIN)/uv pip compile pyproject.toml --quiet --universal --python-vers
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
 
-setup: $(VENV)/.dev ## Make .venv with the locked dependencies
+setup: $(VENV)/.dev ## Create .venv with the locked dependencies
 
 triage: $(VENV)/.run ## Triage a recorded incident, no Docker needed: make triage [INCIDENT=kill-node1]
 	@$(BIN)/wktriage triage -i replay --fail-on never $(if $(INCIDENT),--incident $(INCIDENT)); \
 	  code=$$?; [ $$code -ge 3 -a $$code -le 5 ] || exit $$code
 
-test: $(VENV)/.dev ## Run every gate, and a test of every path that this machine can run
+test: $(VENV)/.dev ## Run the linters and the default test suite
 	$(BIN)/python -m pytest -q -n $(JOBS) --no-loadscope-reorder --costs 10 $(PYTEST_ARGS)
 
-test-full: ## Also repeat those paths with other drivers, ways of installing and recordings
+test-full: ## Run the full suite, with all drivers, installation methods and recordings
 	@$(MAKE) --no-print-directory test PYTEST_ARGS="--full $(PYTEST_ARGS)"
 
 quick: $(VENV)/.dev ## Run ruff and the unit tests
 	@$(MAKE) --no-print-directory lint-ruff
 	$(BIN)/python -m pytest -q -n 2 tests/unit $(PYTEST_ARGS)
 
-coverage: $(VENV)/.dev ## Show the line coverage of src and plugins by make test (twice as slow)
+coverage: $(VENV)/.dev ## Run the tests and report line coverage of src and plugins (twice as slow)
 	rm -rf .cache/coverage
 	-$(BIN)/coverage run -m pytest -q -n 3 --no-loadscope-reorder --ignore tests/gates
 	$(BIN)/coverage combine --quiet
 	$(BIN)/coverage report --skip-covered --precision 1
 
-mutants: $(VENV)/.dev ## Break the hard stops and the statistics, and check that tests notice
+mutants: $(VENV)/.dev ## Run mutation tests on the hard stops and the statistics
 	$(BIN)/python -m tools.stress.mutants
 
-lint: $(VENV)/.dev ## Run the static gates: ruff, mypy, layers, yamllint, ansible-lint, MkDocs
+lint: $(VENV)/.dev ## Run the static checks: ruff, mypy, layers, yamllint, ansible-lint, MkDocs
 	@$(MAKE) --no-print-directory --keep-going --jobs=$(JOBS) --output-sync=target \
 	  lint-ansible lint-molecule lint-mypy lint-ruff lint-imports lint-hosts lint-yaml lint-docs
 
@@ -64,7 +64,7 @@ lint-mypy:
 lint-imports:
 	$(BIN)/lint-imports
 
-lint-hosts: # What runs on hosts must run on their Python.
+lint-hosts: # Code that runs on the hosts must support their older Python versions.
 	$(BIN)/vermin --quiet --no-tips --violations --target=3.8- $(HOST_CODE)
 
 lint-yaml:
@@ -76,10 +76,10 @@ lint-docs:
 lint-ansible:
 	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint -q --exclude molecule/
 
-lint-molecule: # The tests' own playbooks; each starts Ansible once.
+lint-molecule: # Lints the Molecule playbooks, which starts Ansible once per playbook.
 	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint -q molecule/
 
-# Without ansible-doc, which would import the filters in a Python that lacks wktriage.
+# The ansible-doc test is skipped, because it would import the filters in a Python that lacks wktriage.
 sanity: $(VENV)/.dev ## Run ansible-test sanity on the built collection
 	@top=$$(mktemp -d); trap "rm -rf $$top" EXIT; export PATH="$(CURDIR)/$(BIN):$$PATH"; \
 	  ansible-galaxy collection build --output-path $$top && \
@@ -87,30 +87,30 @@ sanity: $(VENV)/.dev ## Run ansible-test sanity on the built collection
 	  cd $$top/ansible_collections/wukongim/triage && git init -q && git add -A && \
 	  ansible-test sanity --skip-test ansible-doc $(SANITY_ARGS)
 
-format: $(VENV)/.dev ## Put Python files into the project's form
+format: $(VENV)/.dev ## Format the Python files
 	$(BIN)/ruff check --fix .
 	$(BIN)/ruff format .
 
-docs: $(VENV)/.dev ## Write the generated pages and examples again
+docs: $(VENV)/.dev ## Regenerate the reference pages and examples
 	$(BIN)/python -m tools.docs.gen_docs
 
 site: $(VENV)/.dev ## Serve the searchable documentation at http://127.0.0.1:8000
 	$(BIN)/mkdocs serve
 
-samples: $(VENV)/.dev ## Run the README's first command again, with new screenshots (needs Chromium)
+samples: $(VENV)/.dev ## Update the README's first example and the screenshots (needs Chromium)
 	$(BIN)/python -m tools.docs.doc_samples
 
-lock: $(VENV)/.dev ## Resolve the dependencies again, newest that pyproject.toml allows
+lock: $(VENV)/.dev ## Upgrade the lock files to the newest versions that pyproject.toml allows
 	$(COMPILE) --upgrade --output-file requirements.lock
 	$(COMPILE) --upgrade --extra dev --output-file requirements-dev.lock
 
 wheel: $(VENV)/.run ## Build dist/*.whl, which runs without a checkout: pipx install dist/*.whl
 	$(BIN)/hatchling build --target wheel
 
-release: $(VENV)/.dev ## Build and try the wheel and the collection of the last commit, into dist/VERSION
+release: $(VENV)/.dev ## Build and test the wheel and the collection of the last commit, into dist/VERSION
 	tools/release/release.sh
 
-clean: ## Remove what make setup and the tests made (runs/ stays)
+clean: ## Remove the files created by setup and tests, but keep runs/
 	rm -rf $(VENV) .cache .ansible .mypy_cache .pytest_cache .ruff_cache .hypothesis build dist
 
 $(BIN)/python:
@@ -127,6 +127,6 @@ $(VENV)/.run: requirements.lock pyproject.toml | $(BIN)/python
 $(VENV)/.dev: requirements-dev.lock $(VENV)/.run
 	$(PIP_INSTALL) --require-hashes -r requirements-dev.lock
 	$(BIN)/python -m compileall -qq -j 0 -x '/(tests|mypy|mypyc|libcst)/' $(VENV)/lib
-	@# pytest compiles the tests in its own way. Otherwise all its workers would, at the same time.
+	@# Fill pytest's bytecode cache once, so that the workers do not all compile the tests.
 	-@$(BIN)/python -m pytest --collect-only -qq >/dev/null
 	@touch $@

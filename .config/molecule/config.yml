@@ -12,7 +12,7 @@ ansible:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/inventory/replay
         - --extra-vars=@${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/vars/common.yml
   env:
-    # The project's own settings, but a screen that Molecule can count changes on.
+    # Use the project's settings, but an output format in which Molecule can count changes.
     ANSIBLE_CONFIG: ${MOLECULE_PROJECT_DIRECTORY}/ansible.cfg
     ANSIBLE_STDOUT_CALLBACK: ansible.builtin.default
     ANSIBLE_NOCOLOR: "1"

@@ -77,7 +77,7 @@ def instructions(bundle: Path, out: Path) -> list[str]:
     )
     assert on_page
     return [
-        *re.findall(r"^(?:next|note|more) +(.*(?:\n +.*)*)", printed, re.MULTILINE),
+        *re.findall(r"^(?:next|more) +(.*(?:\n(?:note)? +.*)*)", printed, re.MULTILINE),
         *re.findall(r"\S*wktriage .*", printed, re.MULTILINE),
         *(step[key] or "" for key in ("action", "command", "experiment")),
         *re.findall(r"What to do now.*|go tool .*", summary),

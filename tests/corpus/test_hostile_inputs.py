@@ -76,7 +76,7 @@ def test_time_that_is_used_up_is_reported_and_the_rest_is_analyzed(
     verdict = analyze(opened)
     statements = [text for text in verdict["inferred"] if "its limit of 10 s" in text]
     assert len(statements) == 1
-    assert "is unknown" in statements[0]
+    assert "was not analyzed" in statements[0]
     assert verdict["category"] == "insufficient_evidence"
     write_all(opened, verdict, tmp_path / "out")
     assert "its limit of 10\N{NO-BREAK SPACE}s" in (tmp_path / "out/report.html").read_text()

@@ -289,7 +289,10 @@ class Bundle(EvidenceFiles):
         self._load_workload(manifest)
         self._load_window()
         if self.scraped_once:
-            self.inferred.append("metrics: one scrape, so counted since each node started")
+            self.inferred.append(
+                "metrics: there is only one scrape, so the values cover the whole uptime of each "
+                "node"
+            )
 
     def _ignore_unlisted_files(self) -> None:
         """Ignore files that the manifest does not list."""

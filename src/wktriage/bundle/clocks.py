@@ -100,4 +100,7 @@ def moved(clocks: Clocks) -> str | None:
     ]
     if not texts:
         return None
-    return f"{', '.join(texts)} during the run: times in logs jump there, times of rows do not"
+    return (
+        f"{', '.join(texts)} during the run, which affects the timestamps of logs but not those "
+        "of samples"
+    )

@@ -88,8 +88,8 @@ def incompatibilities(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[
     modes = measured_mode(one), measured_mode(other)
     if None in modes or modes[0] != modes[1]:
         found["mode"] = (
-            f"One ran on {modes[0] or 'unknown'} data, the other on {modes[1] or 'unknown'} data, "
-            "as measured at their start. Run both in the same mode."
+            f"One run started with {modes[0] or 'unknown'} data, and the other with "
+            f"{modes[1] or 'unknown'} data. Run both in the same mode."
         )
     profiled = {one["inputs"].get("profiled"), other["inputs"].get("profiled")}
     if len(profiled) > 1 or None in profiled:
@@ -99,18 +99,18 @@ def incompatibilities(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[
         )
     if len({bool((each.get("derived") or {}).get("counters")) for each in (one, other)}) > 1:
         found["counters"] = (
-            "Coverage counters slow the servers down, and only one of these builds has them. Build "
-            "both with them, or both without."
+            "Coverage counters slow the servers down, and only one of these builds has them. Use "
+            "the same coverage flags for both builds."
         )
     if len({bool(each["inputs"].get("quiet_window")) for each in (one, other)}) > 1:
         found["quiet_window"] = (
-            "Scrapes add to the costs per message, and only one of these runs left them out. Run "
-            "both with the same quiet_window."
+            "Only one run scraped metrics during the measurement, which increases its cost per "
+            "message. Run both with the same quiet_window."
         )
     if one["inputs"].get("verification") != other["inputs"].get("verification"):
         found["verification"] = (
-            "These runs differ in their fault, or only one had the verifying client's messages. "
-            "Run both with this version of wktriage and with the same options."
+            "The runs injected different faults, or only one run used the verifying client. Run "
+            "both with this version of wktriage and with the same options."
         )
     if one["inputs"].get("memprofilerate") != other["inputs"].get("memprofilerate"):
         found["memprofilerate"] = (
@@ -127,14 +127,23 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
     """
     if any(isinstance(each, StandaloneFiles) and each.execution_traces for each in (one, other)):
         both = one.execution_traces and other.execution_traces
-        return [] if both else ["Only one has execution traces: give a folder of them for each."]
+        return (
+            []
+            if both
+            else [
+                "Only one input has execution traces. Pass a directory of traces for both inputs."
+            ]
+        )
     if (gate.read(one) is None) != (gate.read(other) is None):
-        return ["Only one is a run of WuKongIM's gate: give the folder of such a run for each."]
+        return ["Only one input is a run of WuKongIM's gate. Pass a gate artifact for both inputs."]
     found = list(incompatibilities(fingerprint_of(one), fingerprint_of(other)).values())
     if (one.replay_of is None) != (other.replay_of is None):
-        found.append("One is a replay, the other a live run: compare the recording itself.")
+        found.append(
+            "A replay cannot be compared with a live run. Use the original recording instead of "
+            "the replay."
+        )
     unmeasured = (bundle.bundle_id for bundle in (one, other) if bundle.window is None)
-    return found + [f"{name} has no measured window: record it again." for name in unmeasured]
+    return found + [f"{name} has no measured window. Repeat that run." for name in unmeasured]
 
 
 def is_lighter(one: Bundle, other: Bundle) -> bool:

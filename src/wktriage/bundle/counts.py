@@ -87,7 +87,9 @@ def _read_node(bundle: Bundle, file: str) -> Counts | str:
     with suppress(msgspec.DecodeError, StopIteration):
         head = msgspec.json.decode(next(lines)[1], type=Head)
         if head.mode == "set":
-            return "the binary only notes whether code ran, since it lacks -covermode=atomic"
+            return (
+                "the binary has no execution counts, because it was built without -covermode=atomic"
+            )
         rows = ((number, decode(line)) for number, line in lines)
         by_function = {Frame(r.function, r.file, r.blocks[0].first, True): (n, r) for n, r in rows}
         if by_function and not bundle.budget.out_of_time(file):

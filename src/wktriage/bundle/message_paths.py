@@ -104,12 +104,14 @@ def _read(bundle: Bundle, file: str, earlier: Sequence[Trace]) -> Trace:
     if not bundle.exists(file):
         raise UnreadableTraceError(f"is missing: {bundle.error(file) or 'it was not collected'}")
     if len(earlier) >= NODES_CAP:
-        raise UnreadableTraceError(f"is one too many: give at most {NODES_CAP}")
+        raise UnreadableTraceError(
+            f"was skipped, because the maximum number of traces is {NODES_CAP}"
+        )
     if not bundle.budget.out_of_time(file):
         data = bundle.read_bytes(file, execution_trace.CAP_BYTES + 1) or b""
         trace = execution_trace.read(data, bundle.budget.bytes_left)
         if any((trace.start, trace.end) == (other.start, other.end) for other in earlier):
-            raise UnreadableTraceError("is a copy of another: give one for each node")
+            raise UnreadableTraceError("is a copy of another trace. Pass one trace per node")
         if bundle.budget.keep(file, trace.memory):
             return trace
-    raise UnreadableTraceError("does not fit into the budget: trace fewer seconds")
+    raise UnreadableTraceError("is too large for the analysis budget. Record a shorter trace")

@@ -370,9 +370,9 @@ class Growth(msgspec.Struct, frozen=True):
         """Return a message with the extrapolated cost and the largest measured cost."""
         items, largest = DIMENSIONS[self.along].items, self.fit.sizes[-1]
         return (
-            f"Extrapolated, not measured: {amount(self.extrapolated(cost), cost.unit)} "
-            f"with {self.at} {items}. "
-            f"With {largest}, there were {amount(cost.values[-1], cost.unit)}."
+            f"Extrapolation predicts {amount(self.extrapolated(cost), cost.unit)} with {self.at} "
+            f"{items}. The measurement with {largest} {items} showed "
+            f"{amount(cost.values[-1], cost.unit)}."
         )
 
 

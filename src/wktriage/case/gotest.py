@@ -96,7 +96,8 @@ def run(
         )
     if limit is not None and not _LIMIT.match(limit):
         raise UsageError(
-            f"limit={limit}: must be a number with a unit of the benchmark, such as 2 allocs/op"
+            f"limit={limit} is invalid. It must be a number with a unit of the benchmark, such as "
+            "2 allocs/op."
         )
     if shutil.which("go") is None:
         raise InfraError("go is not on PATH: install Go to run the regression test")

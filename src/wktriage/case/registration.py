@@ -70,8 +70,8 @@ class MinEffect(msgspec.Struct, frozen=True):
         size = float(parts[1]) / (100 if parts[2] else 1) if parts else math.inf
         if parts is None or (parts[2] and size >= 1):
             raise UsageError(
-                f"min_effect={text}: must be a share below 100%, such as 10%, or a number in the "
-                "signal's unit, such as 0.05"
+                f"min_effect={text} is invalid. It must be a share below 100%, such as 10%, or a "
+                "number in the signal's unit, such as 0.05."
             )
         return cls(size, bool(parts[2]))
 

@@ -59,7 +59,9 @@ class Case:
         free = (n for n in chain([name], (f"{name}-{i}" for i in count(2))) if n not in taken)
         case = cls(cases / (case_id or next(free)), CaseFile("", question, now, VERSION, request))
         if not _ID.match(case_id or "new"):
-            raise UsageError(f"case={case_id}: must be lower-case letters, digits and hyphens")
+            raise UsageError(
+                f"case={case_id} is invalid. It must be lower-case letters, digits and hyphens."
+            )
         private_files.directory(case.directory)
         case.save(id=case.directory.name)
         return case

@@ -42,7 +42,8 @@ def moment(value: str) -> float:
     found = parse_time(value) if ago is None else time.time() - ago
     if found is None:
         raise click.BadParameter(
-            f"{value!r}: must be a time such as 2026-12-24T14:30:00Z, or 20m for 20 minutes ago"
+            f"{value!r} is invalid. It must be a time such as 2026-12-24T14:30:00Z, or 20m for 20 "
+            "minutes ago."
         )
     return found
 

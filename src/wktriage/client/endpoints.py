@@ -92,7 +92,7 @@ def _reach(url: str, ssh: Sequence[str], tunnels: ExitStack) -> str:
     tunnels.enter_context(tunnel)
     tunnels.callback(tunnel.terminate)
     if not (tunnel.stdout and tunnel.stdout.readline()):
-        raise ConnectionError(f"neither a direct connection nor SSH leads to port {port}")
+        raise ConnectionError(f"port {port} is not reachable directly or through SSH")
     return _UNIX + path
 
 

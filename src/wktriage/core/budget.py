@@ -93,7 +93,9 @@ class Budget:
 
     def statements(self) -> list[str]:
         """Return a sentence for each limit that was hit."""
-        return [f"{text}: the rest is unknown" for text in self.left_out.values()]
+        return [
+            f"{text}, so the remaining evidence was not analyzed" for text in self.left_out.values()
+        ]
 
 
 def current() -> Budget:

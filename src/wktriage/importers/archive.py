@@ -248,5 +248,5 @@ def _unsafe(name: PurePosixPath, member: zipfile.ZipInfo) -> str:
         return "not a regular file"
     # Python unpacks the other methods without a limit on memory.
     if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
-        return "packed with an unusual method: unpack it yourself"
+        return "the compression method is not supported, so unpack it yourself"
     return ""

@@ -237,6 +237,6 @@ def _scenario(files: EvidenceFiles) -> scenarios.Scenario:
     return msgspec.structs.replace(
         scenarios.load(conversion.SCENARIO),
         name=SCENARIO,
-        purpose="A run of WuKongIM's own gate, judged by its own thresholds.",
+        purpose="A run of WuKongIM's own gate, checked against its thresholds.",
         success={"all": [{"signal": s, "op": op, "value": value} for s, op, value in criteria]},
     )

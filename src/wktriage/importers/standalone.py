@@ -67,7 +67,7 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
     for position, file in enumerate(files):
         try:
             if len(files) > 1 and _NO_EVIDENCE.search(file.name):
-                unread.append(f"{file.name} is no log")
+                unread.append(f"{file.name} is not a log")
             elif execution_trace.HEADER.match(start := next(_blocks(file), b"")[:4096]):
                 limit = min(bytes_left, execution_trace.CAP_BYTES + 1)
                 bytes_left -= _copy(_blocks(file), _trace_path(target, file, files), limit)
@@ -84,11 +84,11 @@ def to_bundle(given: Sequence[Path], target: Path) -> Path:
                     profiles[kind].append((profile.time, position, file))
                 unread += [] if found else [f"{file.name} is empty, damaged, or of an unknown kind"]
             else:
-                unread.append(f"{file.name} is left out: there are too many binary files")
+                unread.append(f"{file.name} was skipped, because there are too many binary files")
         except (OSError, EOFError, zlib.error) as error:
             unread.append(f"{file.name} cannot be read to its end: {error}")
         if bytes_left <= 0:
-            unread.append(f"more than 1 GiB: the rest is left out, from within {file.name} on")
+            unread.append(f"the input has more than 1 GiB, so reading stopped in {file.name}")
             break
     for kind, taken in profiles.items():
         names, taken = _PROFILES[kind], sorted(taken)

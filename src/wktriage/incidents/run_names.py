@@ -39,8 +39,8 @@ def run_path(name: str, runs_dir: Path | None = None) -> Path:
     if path.name != name:
         raise UsageError(f"{path}: no such directory or archive")
     raise UsageError(
-        f"no directory, archive, run or incident {name!r} "
-        f"(wktriage runs and wktriage incidents list them){did_you_mean(name, known)}"
+        f"There is no directory, archive, run or incident {name!r} (wktriage runs and wktriage "
+        f"incidents list them){did_you_mean(name, known)}"
     )
 
 

@@ -71,7 +71,9 @@ def _pairs(option: str) -> dict[str, Any]:
     name, equals, text = option.partition("=")
     name, text = name.strip(), text.strip()
     if not equals or not name.isidentifier():
-        raise UsageError(f"-e {option!r}: must be key=value, a JSON mapping, or @file")
+        raise UsageError(
+            f"-e {option!r} is invalid. It must be key=value, a JSON mapping, or @file."
+        )
     # A bundle's file name is untrusted and could look like additional key=value pairs.
     whole = name in TEXTS or os.path.lexists(os.path.expanduser(text))  # noqa: PTH111 (never raises)
     if not whole and "_raw_params" not in (pairs := parse_kv(option)):

@@ -75,7 +75,10 @@ def parts(state: Mapping[str, Any], offer: float | None = None) -> list[str]:
         pieces.append(_counted(users, "connection"))
     elif not waits:
         rate, of = state.get("rate"), f" of {offer:g}" if offer else ""
-        pieces += [f"{'?' if rate is None else f'{rate:g}'}{of} msg/s", f"{_count(sent)} sent"]
+        pieces += [
+            "rate unknown" if rate is None else f"{rate:g}{of} msg/s",
+            f"{_count(sent)} sent",
+        ]
     errors = [state.get(k) for k in ("send_errors", "recv_errors")]
     if errors == [0, 0]:
         pieces.append("no errors")

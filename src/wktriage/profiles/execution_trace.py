@@ -89,9 +89,9 @@ CREATED, FOUND = "created", "found"
 """The reasons for a goroutine's first transition: it was created during the trace, or it already
 existed."""
 
-_CUT = "is cut off: save it again, and let the download finish"
-_DAMAGED = "is damaged: save it again, with curl -o"
-_TOO_LARGE = "is too large for the budget: trace fewer seconds"
+_CUT = "is truncated. Download it again, and wait until the download finishes"
+_DAMAGED = "is damaged. Download it again with curl -o"
+_TOO_LARGE = "is too large for the analysis budget. Record a shorter trace"
 
 
 class UnreadableTraceError(ValueError):
@@ -211,7 +211,9 @@ def _varint(data: bytes, at: int) -> tuple[int, int]:
 def _generations(data: bytes) -> list[list[_Batch]]:
     header = HEADER.match(data)
     if header is None:
-        raise UnreadableTraceError("is no execution trace: save /debug/pprof/trace?seconds=4")
+        raise UnreadableTraceError(
+            "is not a Go execution trace. Download /debug/pprof/trace?seconds=4"
+        )
     if (version := int(header[1])) not in VERSIONS:
         remedy = "update wktriage" if version > VERSIONS[-1] else "build with Go 1.25 or later"
         raise UnreadableTraceError(f"has the trace format of Go 1.{version}: {remedy}")
@@ -244,7 +246,9 @@ def _batches(data: bytes, at: int) -> tuple[list[_Batch], bool]:
         if kind == _END_OF_GENERATION:
             continue
         if kind == _EXPERIMENTAL_BATCH:
-            raise UnreadableTraceError("has experimental events: trace without GODEBUG")
+            raise UnreadableTraceError(
+                "contains experimental events. Record it again without GODEBUG"
+            )
         generation, at = _varint(data, at)
         thread, at = _varint(data, at)
         ticks, at = _varint(data, at)

@@ -80,7 +80,8 @@ def write(
     if bundle.mismatches:
         # The copy's new manifest would hide that.
         raise UsageError(
-            f"the run differs from its manifest ({clean(bundle.mismatches[0])}): undo that first"
+            f"the run differs from its manifest ({clean(bundle.mismatches[0])}). Restore the "
+            "original files before you export it."
         )
     original = analyze(bundle)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
@@ -96,8 +97,8 @@ def write(
             verdict = analyze(copy)
             if _conclusion(verdict) != _conclusion(original):
                 raise UsageError(
-                    "without its ids and secrets, this run would get another verdict: "
-                    "try --keep-ids, or read its summary.md and send that"
+                    "Redacting the ids and secrets would change the verdict of this run. Try "
+                    "--keep-ids, or review its summary.md and share only that file."
                 )
             verdict_files.write(root, verdict)
             lines = source.load(bundle.root, bundle, original) if with_source else source.NO_SOURCE

@@ -199,11 +199,11 @@ def _read(
         # Line numbers mean nothing in another revision, but the text of an error rarely changes.
         head = _Tree(checkout, git.resolve(checkout, "HEAD"), {})
         found = [Lookup(origins=head.origins(site)) for site in sites]
-        note = "The run did not record its revision: name it with classify --revision."
+        note = "The run did not record its revision. Pass it with classify --revision."
         if recorded:
             note = (
-                f"The checkout does not have {recorded[0][:12]}, the revision that ran: "
-                "fetch it, or name one with the same code with classify --revision."
+                f"The checkout does not have {recorded[0][:12]}, the revision that ran. Fetch it, "
+                "or pass an equivalent revision with classify --revision."
             )
         if any(lookup.origins for lookup in found):
             note += f" The error was looked up at HEAD ({head.commit[:12]}) instead."

@@ -118,8 +118,8 @@ def _release(name: str, url: str, runs_dir: Path) -> Code:
         commit, source = name.removeprefix("v"), url.rstrip("/")
         if not _VERSION.fullmatch(commit):
             raise UsageError(
-                f"{RELEASE}={name}: must be a version, such as 3.0.0-beta.25, or the path of a "
-                "release's .tar.gz archive"
+                f"{RELEASE}={name} is invalid. It must be a version, such as 3.0.0-beta.25, or "
+                "the path of a release's .tar.gz archive."
             )
         if not source.startswith(("https://", "http://", "file://")):
             raise UsageError(f"{RELEASE_URL} must be a URL, such as {versions.RELEASES_URL}")

@@ -108,7 +108,9 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
         """The window that the user asked for, in seconds. Raises UsageError if it is invalid."""
         given = self.run.get("duration")
         if given is not None and not (str(given).isdecimal() and int(given) >= 5):
-            raise UsageError(f"duration={given}: must be a whole number of seconds, at least 5")
+            raise UsageError(
+                f"duration={given} is invalid. It must be a whole number of seconds, at least 5."
+            )
         return None if given is None else int(given)
 
 

@@ -326,7 +326,9 @@ class RequestBuilder:
         """Return an option that must be one of ``allowed``."""
         value = str(self.values.get(name, default))
         if value not in allowed:
-            raise UsageError(f"{name}={value!r}: must be one of {', '.join(allowed)}")
+            raise UsageError(
+                f"{name}={value!r} is invalid. It must be one of {', '.join(allowed)}."
+            )
         return value
 
     def integer(self, name: str, default: int, low: int, high: int) -> int:
@@ -337,7 +339,7 @@ class RequestBuilder:
         """Return a flag; it is false by default."""
         text = str(self.values.get(name, False)).lower()
         if text not in {"true", "yes", "1", "false", "no", "0"}:
-            raise UsageError(f"{name}={text}: must be true or false")
+            raise UsageError(f"{name}={text} is invalid. It must be true or false.")
         return text in {"true", "yes", "1"}
 
     def path(self, name: str, default: Path) -> Path:
@@ -553,13 +555,15 @@ def given(raw: Mapping[str, Any]) -> dict[str, Any]:
 def whole_number(name: str, value: Any, low: int, high: int) -> int:
     """Parse the value of an option. Raises UsageError unless it is from ``low`` to ``high``."""
     if not low <= (number := _as_int(name, value)) <= high:
-        raise UsageError(f"{name}={number}: must be a whole number from {low} to {high}")
+        raise UsageError(
+            f"{name}={number} is invalid. It must be a whole number from {low} to {high}."
+        )
     return number
 
 
 def _as_int(name: str, value: Any) -> int:
     if not re.fullmatch(r"-?\d{1,18}", str(value)):
-        raise UsageError(f"{name}={value!r}: must be a whole number")
+        raise UsageError(f"{name}={value!r} is invalid. It must be a whole number.")
     return int(value)
 
 
@@ -569,7 +573,7 @@ def _as_number(name: str, value: Any) -> float:
             return number
     except (TypeError, ValueError):
         pass
-    raise UsageError(f"{name}={value!r}: must be a number, 0 or more")
+    raise UsageError(f"{name}={value!r} is invalid. It must be a number, 0 or more.")
 
 
 def _node_variable(name: str, value: Any) -> str:
@@ -588,7 +592,7 @@ def _node_variable(name: str, value: Any) -> str:
     if name in HARNESS_ENV:
         raise UsageError(f"node_env contains {name}, which wktriage sets itself. Remove it.")
     if not isinstance(value, str | int | float):
-        raise UsageError(f"node_env {name}: must be text or a number")
+        raise UsageError(f"The value of node_env {name} must be text or a number")
     text = str(value).lower() if isinstance(value, bool) else str(value)
     if HIDDEN in text:
         raise UsageError(

@@ -91,5 +91,7 @@ def node_list(value: object) -> str:
     words = value if isinstance(value, list) else str(value).split(",")
     ids = [str(word).strip().removeprefix("wk-node") for word in words]
     if not all(re.fullmatch(r"[0-9]{1,9}", each) for each in ids):
-        raise UsageError(f"fault_node={value}: must be node ids, such as 2 or 1,2, or {ALL_NODES}")
+        raise UsageError(
+            f"fault_node={value} is invalid. It must be node ids, such as 2 or 1,2, or {ALL_NODES}"
+        )
     return ",".join(map(str, sorted(set(map(int, ids)))))

@@ -112,7 +112,7 @@ def check(workload: Mapping[str, Any]) -> None:
     for name in KEYS:
         convert(workload[name], _type(TABLE[name]), name)
     if not parse_rate(workload["rate"]):
-        raise UsageError(f"rate={workload['rate']}: must be more than 0")
+        raise UsageError(f"rate={workload['rate']} is invalid. It must be more than 0.")
     users, person = workload["users"], workload["person_channels"]
     group, members = workload["group_channels"], workload["group_members"]
     if 2 * person > users:
@@ -120,7 +120,7 @@ def check(workload: Mapping[str, Any]) -> None:
             f"person_channels={person} needs {2 * person} users (two each), but users={users}"
         )
     if group > 0 and members > users:
-        raise UsageError(f"group_members={members}: must not exceed users={users}")
+        raise UsageError(f"group_members={members} is invalid. It must not exceed users={users}.")
     if person + group == 0:
         raise UsageError("The workload has no channels. Set person_channels or group_channels.")
     # A group needs a sender and a recipient.

@@ -167,7 +167,7 @@ def window_of(bundle: Bundle) -> int:
     if isinstance(asked, int | float) and asked >= 1:
         return round(asked)
     if bundle.window is None:
-        raise UsageError(f"{bundle.bundle_id} has no measured window: record it again")
+        raise UsageError(f"{bundle.bundle_id} has no measured window. Repeat that run.")
     return round(bundle.window[1] - bundle.window[0])
 
 

@@ -142,7 +142,7 @@ def probe_error(answer: Mapping[str, Any]) -> str:
     """Return why a host could not be probed, from the result of the failed task."""
     message = " ".join(str(answer.get("msg") or "no answer").split()).removeprefix("Task failed: ")
     remedies = {
-        "host key": "log in once with ssh, to see its key and accept it",
+        "host key": "log in once with ssh to verify and accept the host key",
         "interpreter": "install Python 3.8 or newer, or set ansible_python_interpreter",
     }
     todo = [remedy for words, remedy in remedies.items() if words in message.lower()]

@@ -132,7 +132,10 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     if lower is None:
         why = f"The cluster cannot sustain even {upper.rate:g} messages/s {within}. {headline}"
         return Answer("nothing_carried", why, action, details)
-    why = f"The cluster sustains {lower.rate:g} messages/s {within}, but not {upper.rate:g}."
+    why = (
+        f"The cluster sustains {lower.rate:g} messages/s {within}. It fails at {upper.rate:g} "
+        "messages/s."
+    )
     return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
 
 

@@ -163,7 +163,7 @@ def _answer(
     if changed := sum(each.result.outcome in MOVED for each in compared):
         outcome, why = "changed", counted(changed, "change")
     elif details or not (rows[0].values and rows[-1].values):
-        outcome, why = "unclear", "not enough to rule out a change"
+        outcome, why = "unclear", "not enough evidence to rule out a change"
     return Answer(outcome, f"{extent}, {why}.", tuple(hints), (*details, *problems))
 
 

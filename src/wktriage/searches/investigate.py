@@ -76,7 +76,9 @@ class Options(search.ComparisonOptions, frozen=True):
         """The budget in seconds. Raises UsageError if it is not a valid duration."""
         seconds = parse_duration(self.budget)
         if seconds is None or not 60 <= seconds <= 86_400:
-            raise UsageError(f"budget={self.budget}: must be a time such as 45m, from 1m to 24h")
+            raise UsageError(
+                f"budget={self.budget} is invalid. It must be a time such as 45m, from 1m to 24h."
+            )
         return seconds
 
     @property
@@ -318,7 +320,11 @@ class Investigate(Search[Options]):
             # The same change may have been tested already, for another hypothesis.
             if isinstance(plan := experiment.step(changed, number, self.bench), Plan):
                 return plan
-        why = "More runs are needed to decide." if undecided else "Nothing is left to try."
+        why = (
+            "More runs are needed to decide."
+            if undecided
+            else "There are no more experiments to try."
+        )
         return Answer(
             "nothing_left", why, (*left_out, *undecided), command=extend if undecided else ""
         )

@@ -66,9 +66,9 @@ class Options(search.Options, frozen=True):
         apart = all(larger >= sizes.MIN_SIZE_RATIO * smaller for smaller, larger in pairwise(given))
         if len(given) < max(len(words), sizes.MIN_SIZES) or not apart or given[0] < dimension.least:
             raise UsageError(
-                f"sizes={self.sizes}: must be at least {sizes.MIN_SIZES} whole numbers of "
-                f"{dimension.least} or more, each at least twice the one before, such as "
-                f"{','.join(map(str, dimension.sizes))}"
+                f"sizes={self.sizes} is invalid. It must be at least {sizes.MIN_SIZES} whole "
+                f"numbers of {dimension.least} or more, each at least twice the one before, such "
+                f"as {','.join(map(str, dimension.sizes))}"
             )
         return tuple(given)
 
@@ -95,7 +95,9 @@ class Scale(Search[Options]):
             along = options.along or case.document.request.run["along"]
             planned = planned if options.sizes else tuple(case.document.request.run["sizes"])
         if options.at and options.at <= planned[-1]:
-            raise UsageError(f"at={options.at}: must be above the largest size, {planned[-1]}")
+            raise UsageError(
+                f"at={options.at} is invalid. It must be above the largest size, {planned[-1]}"
+            )
         self._together(along, planned)
         subject = Subject(
             "scale",
@@ -182,9 +184,9 @@ class Scale(Search[Options]):
                     then,
                     limits,
                 )
-            return Answer(AS_EXPECTED, f"Nothing grows faster than it should {span}.")
+            return Answer(AS_EXPECTED, f"No cost grows faster than expected {span}.")
         first, *others = fit.findings
-        why = f"{first.name} grows faster with the {items} than it should"
+        why = f"{first.name} does more work than expected as the number of {items} grows"
         why += f". This is the first of {len(fit.findings)} findings." if others else "."
         details = (growth.extrapolation(first), *limits)
         if drivers.named(self.bench.driver).replays:

@@ -217,7 +217,11 @@ def _finished(bundle: Bundle, verdict: Verdict, expect: str | None = None) -> Ru
         values[TAIL] = None  # This p99 is the time to create a channel, which hides any other tail.
     if expect is not None and category != ABSTAIN:
         result = parse(expect, "expect").evaluate(signals.compute(bundle))
-        seen = ", ".join(f"{leaf.signal} was {show(leaf.value)}" for leaf in result.leaves)
+        seen = ", ".join(
+            f"{signals.title(leaf.signal)} = "
+            f"{show(leaf.value, signals.catalogue()[leaf.signal]['unit'])}"
+            for leaf in result.leaves
+        )
         measured, failure = result.tri is not Tri.UNKNOWN, seen if result.tri is Tri.NO else None
     # An invalid run cannot meet an expectation. For example, a crashed cluster also has zero
     # receive errors.

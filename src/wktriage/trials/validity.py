@@ -114,7 +114,7 @@ def checked(answer: Answer, supporting: Iterable[Run], trials: Iterable[Trial]) 
     Those runs are the ``supporting`` ones. Flaws of other runs are only mentioned.
     """
     if why := first(supporting):
-        then = "Triage that run with `wktriage open`, and start again with a new --case <id>."
+        then = "Inspect that run with `wktriage open`, and start again with a new --case <id>."
         return Answer(UNUSABLE, f"No answer. {why}", (then,))
     invalid_runs = [
         run for trial in trials if not trial.disturbed for run in trial.runs if run.flaw

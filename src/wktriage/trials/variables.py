@@ -34,7 +34,7 @@ def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
         variable = Variable(name, "stack", name, inputs.get(name), after)
     elif name == START_AT_ONCE:
         if text.lower() not in ("true", "false"):
-            raise UsageError(f"{name}={text}: must be true or false")
+            raise UsageError(f"{name}={text} is invalid. It must be true or false.")
         # A fingerprint has this input only if it is set.
         variable = Variable(name, "stack", name, inputs.get(name), text.lower() == "true" or None)
     elif (knob is not None and knob.kind == "config") or (
@@ -96,7 +96,7 @@ def _checked(knob: knobs.Knob, text: str) -> str:
         return text.lower()
     allowed = [str(value) for value in knob.allowed]
     if allowed and text not in allowed:
-        raise UsageError(f"{knob.name}={text}: must be one of {', '.join(allowed)}")
+        raise UsageError(f"{knob.name}={text} is invalid. It must be one of {', '.join(allowed)}.")
     low, high = knob.minimum, knob.maximum
     if knob.type == "integer":
         return str(whole_number(knob.name, text, int(low or 0), int(high or 2**31)))
@@ -105,5 +105,7 @@ def _checked(knob: knobs.Knob, text: str) -> str:
         if number is None or number < (low or 0) or (high is not None and number > high):
             example = "0.25/s" if knob.type == "rate" else "500us, 1ms or 10s"
             limits = f", from {low or 0:g}" + (f" to {high:g}" if high is not None else "")
-            raise UsageError(f"{knob.name}={text}: must be a {knob.type} such as {example}{limits}")
+            raise UsageError(
+                f"{knob.name}={text} is invalid. It must be a {knob.type} such as {example}{limits}"
+            )
     return text

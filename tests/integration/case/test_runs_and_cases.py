@@ -142,7 +142,7 @@ def test_compare_says_inputs_first_and_refuses_other_modes(tmp_path: Path) -> No
         group, ["runs", "compare", "a", "c", "--runs-dir", str(tmp_path)], standalone_mode=False
     )
     assert refused.return_value == 2
-    assert "the other on accumulated data" in refused.output
+    assert "the other with accumulated data" in refused.output
 
 
 def test_a_quiet_window_is_not_compared_with_a_scraped_one(tmp_path: Path) -> None:

@@ -62,7 +62,7 @@ def test_each_transition_is_what_go_tool_trace_prints(version: int) -> None:
 def test_a_cut_trace_is_refused(version: int) -> None:
     data = fixture(version)
     for size in (16, 17, *range(20, len(data), 211), len(data) - 1):
-        with pytest.raises(UnreadableTraceError, match="cut off"):
+        with pytest.raises(UnreadableTraceError, match="truncated"):
             read(data[:size])
 
 

@@ -79,7 +79,10 @@ def test_an_address_is_bound_and_a_name_is_not() -> None:
     ("hosts", "says"),
     [
         ([], "group wk_stack is empty"),
-        (here(wk_node_count=0), "host localhost: wk_node_count=0: must be a whole number"),
+        (
+            here(wk_node_count=0),
+            "host localhost: wk_node_count=0 is invalid. It must be a whole number",
+        ),
         (here(wk_node_count="many"), "wk_node_count='many'"),
         (here(wk_node_count=True), "wk_node_count=True"),
         (here(wk_first_port=65000), "wk_first_port=65000"),

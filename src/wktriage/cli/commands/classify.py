@@ -189,7 +189,7 @@ def _show(
     *,
     alone: bool,
 ) -> None:
-    page = "not written: add --out DIR"
+    page = "To write an HTML report, add --out DIR."
     if out is not None:
         page = paths.shown_path(out / "report.html")
     elif name and alone:

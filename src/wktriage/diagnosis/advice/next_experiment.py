@@ -217,11 +217,15 @@ def _change(
         case knobs.LightLoad():
             command = investigation(run, function)
             return Variation(
-                "workload", "rate", workload.get("rate"), "at most half of it", command
+                "workload",
+                "rate",
+                workload.get("rate"),
+                "at most half of the current value",
+                command,
             )
         case knobs.TwoBuilds():
             return Variation(
-                "state", "code", "that of the reference", "this run's", regression(run)
+                "state", "code", "the value in the reference run", "this run's", regression(run)
             )
         case knobs.Unset():
             before = commands.name(run.node_env.get(name), "set")

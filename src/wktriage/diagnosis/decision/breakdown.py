@@ -31,9 +31,9 @@ STAGES: Mapping[str, str] = {
     "create": "creating the channel",
     "route": "between gateway and append",
     "append_pool": "append: waiting for a worker",
-    "own_store": "append: the leader's own store",
+    "own_store": "append: writing on the leader",
     "followers": "append: waiting for followers",
-    "append_rest": "append: the rest",
+    "append_rest": "append: other work",
 }
 """Titles of the stages, in the order in which a message passes them."""
 
@@ -63,12 +63,12 @@ _MEASURED = {
 """The signal with the mean time (s) of each stage that has its own histogram."""
 
 _FAILURES = {
-    "sendack_errors": "answers of the gateway",
+    "sendack_errors": "gateway responses",
     "append_errors_backpressured": "append queues",
     "storage_errors": "the leader's store",
     "peer_exchange_errors": "exchanges with followers",
     "rpc_errors": "calls between nodes",
-    "push_errors": "pushes of deliveries",
+    "push_errors": "delivery pushes",
 }
 """The signals that count failures, and where the servers count them."""
 

@@ -8,7 +8,7 @@ from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, poi
 from wktriage.diagnosis.text import clean, join
 
 FILE = "load.json"
-NOT_MEASURED = "the load generator did not report it"
+NOT_MEASURED = "the load generator did not report this value"
 MOST_WORKERS = 10
 
 

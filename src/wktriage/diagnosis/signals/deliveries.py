@@ -212,7 +212,10 @@ def _unrouted(ctx: Context) -> Found:
         if any(map(presence.lacks_routes, cuts[1:])):
             if presence.is_rebuilt_on_demand(cuts, ctx.bundle.topology.capabilities):
                 return "this server only rebuilds a missing route when a message needs it"
-            return "missing routes can't be told from users who have just connected"
+            return (
+                "users with missing routes cannot be distinguished from users who have just "
+                "connected"
+            )
         known = cuts and None not in (total(cuts[-1], "routes"), total(cuts[-1], "connections"))
         return Seen(0, cite_counts(ctx.bundle, cuts[-1], "routes")) if known else {}
     gauges = (cite_counts(ctx.bundle, outage.worst, name) for name in ("routes", "connections"))
@@ -250,7 +253,7 @@ def _settling(ctx: Context) -> Found:
     }
 
 
-@of_run("routes_awaited", why="the collector did not look at the routes before the window")
+@of_run("routes_awaited", why="the presence routes were not checked before the measurement")
 def _awaited(ctx: Context) -> Found:
     users, cites = ctx.document("window.json", "/routes_awaited")
     return Seen(number(users), cites)

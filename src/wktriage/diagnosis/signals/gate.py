@@ -179,7 +179,10 @@ def _exited(ctx: Context, run: GateRun, node: str) -> Found:
     return Seen(line is not None, [ctx.bundle.cite(file, line=line)])
 
 
-@of_gate("gate_node_standstill", why="not all nodes were scraped at both ends")
+@of_gate(
+    "gate_node_standstill",
+    why="some nodes were not scraped at both the start and the end of the measurement",
+)
 def _standstill(ctx: Context, _run: GateRun, node: str) -> Found:
     """Return for how many seconds a node did not run, from the timer ticks that it missed.
 
@@ -249,7 +252,7 @@ def _host_values(ctx: Context, files: str, metric: str) -> list[tuple[float, Cit
     ]
 
 
-@of_gate("host_cpu_busy", why="the gate has no sample of its host")
+@of_gate("host_cpu_busy", why="the gate did not record the resource usage of its host")
 def _host_busy(ctx: Context, run: GateRun, _node: str) -> Found:
     """Return the host's CPU utilization, as the median of the gate's samples.
 
@@ -270,7 +273,9 @@ def _host_busy(ctx: Context, run: GateRun, _node: str) -> Found:
     return Seen(min(1.0, max(least, median(shares))), cites) if shares else {}
 
 
-@of_gate("containers_cpu_of_host", "foreign_cpu_of_host", why="the CPU of a process is unknown")
+@of_gate(
+    "containers_cpu_of_host", "foreign_cpu_of_host", why="the CPU usage of a process is unknown"
+)
 def _host_shares(ctx: Context, _run: GateRun, _node: str) -> Found:
     before, after = (
         _host_values(ctx, f"load-{phase}", "wukongim_process_cpu_jiffies_total")
@@ -289,7 +294,7 @@ def _host_shares(ctx: Context, _run: GateRun, _node: str) -> Found:
     }
 
 
-@of_gate("disk_free_ratio", why="the gate has no sample of its host")
+@of_gate("disk_free_ratio", why="the gate did not record the resource usage of its host")
 def _disk_free(ctx: Context, _run: GateRun, _node: str) -> Found:
     free, size = (
         _host_values(ctx, "node-1-after", f"node_filesystem_{kind}_bytes")

@@ -153,7 +153,11 @@ def _largest_gain(ctx: Context, series: Sequence[Source], *, in_libraries: bool)
     return Seen(max([0.0, *gains]), [ctx.bundle.cite(series[n].files[0]) for n in (0, -1)])
 
 
-@of_nodes("live_heap_gain", cluster="max", why="no heap profiles from both ends of the window")
+@of_nodes(
+    "live_heap_gain",
+    cluster="max",
+    why="a heap profile from the start or the end of the measurement is missing",
+)
 def _live_heap_gain(ctx: Context, node: str) -> Found:
     return _largest_gain(ctx, profiles.read(ctx.bundle)[node].heaps[:2], in_libraries=False)
 

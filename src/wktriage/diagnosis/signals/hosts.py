@@ -37,10 +37,10 @@ FULL_CPU_SHARE = 0.9
 """The CPU utilization at which a host is saturated. Latencies then say little about one node."""
 
 COMPOSE_CAP = 1024 * 1024
-NO_CPU = "no CPU samples in the window"
+NO_CPU = "CPU usage was not sampled during the measurement"
 NO_HOST = "host.jsonl has no valid sample in the window"
-NOT_COUNTED = "the collector could not read it from the kernel"
-SHARED = "it shares its network namespace with other processes of the stack"
+NOT_COUNTED = "the collector could not read this value from the kernel"
+SHARED = "the process shares its network namespace with other processes of the stack"
 MCACHE_CHUNK = 16 << 10
 MCACHE_LEAST, MCACHE_MOST = 1088, 3000
 """Limits for the size of an mcache, in bytes: its 136 pointers to spans, and a generous maximum."""
@@ -117,7 +117,7 @@ def _most_cores(ctx: Context, node: str) -> Found:
     return Seen(top.cpu_cores, ctx.cite_usage(node, [top])) if top else NO_CPU
 
 
-@of_nodes("node_cpu_limit_cores", why="it is not recorded")
+@of_nodes("node_cpu_limit_cores", why="this value was not recorded")
 def _limit(ctx: Context, entity: str) -> Seen:
     """Return the CPU quota in cores, or the host's number of cores if there is no quota."""
     samples = ctx.usage[entity].samples if entity in ctx.usage else []
@@ -154,7 +154,7 @@ def _services(ctx: Context) -> dict[str, Any]:
     return services if isinstance(services, dict) else {}
 
 
-@_of_each("cpu_of_limit", why="the CPU or its limit is not recorded")
+@_of_each("cpu_of_limit", why="the CPU usage or the CPU limit was not recorded")
 def _of_limit(ctx: Context, entity: str) -> Found:
     used = _mean(ctx, entity) if entity in ctx.senders else ctx.seen("node_cpu_cores", entity)
     limit = _limit(ctx, entity)
@@ -238,7 +238,9 @@ def gomaxprocs(in_use: float, sys: float) -> int | None:
     return int(in_use) // fits[0] if len(fits) == 1 else None
 
 
-@of_nodes("node_processors", cluster="max", why="no scrape of it has metrics of the Go runtime")
+@of_nodes(
+    "node_processors", cluster="max", why="the scrapes of this node contain no Go runtime metrics"
+)
 def _processors(ctx: Context, node: str) -> Found:
     for scrape in ctx.metrics.scrapes(node, MCACHE_IN_USE)[-1:]:
         in_use, sys = scrape.first(MCACHE_IN_USE), scrape.first(MCACHE_SYS)
@@ -248,7 +250,9 @@ def _processors(ctx: Context, node: str) -> Found:
     return Seen(None)
 
 
-@of_nodes("node_processors_per_cpu", cluster="max", why="processors or CPU limit are not recorded")
+@of_nodes(
+    "node_processors_per_cpu", cluster="max", why="GOMAXPROCS or the CPU limit was not recorded"
+)
 def _processors_per_cpu(ctx: Context, node: str) -> Found:
     processors = ctx.number("node_processors", node)
     limit = ctx.number("node_cpu_limit_cores", node)
@@ -277,7 +281,7 @@ def _busy(ctx: Context) -> Found:
     return found
 
 
-@of_run("other_programs", why="the collector did not record the CPU of each program")
+@of_run("other_programs", why="the collector did not record the CPU usage of each program")
 def _other_programs(ctx: Context) -> Found:
     """Return the programs outside the stack with the highest CPU usage on the busiest host."""
     busiest = max(ctx.hosts, key=lambda host: host.busy() or 0.0, default=None)
@@ -313,7 +317,7 @@ class _Load(NamedTuple):
     "containers_cpu_of_host",
     "foreign_cpu_cores",
     "foreign_cpu_of_host",
-    why="the host's CPU, or that of a container, is unknown",
+    why="the CPU usage of the host or of a container is unknown",
 )
 def _shares(ctx: Context) -> Found:
     """Return the highest share of any host's CPU that the stack uses, and that others use."""
@@ -365,7 +369,7 @@ def _load(ctx: Context, host: HostSamples) -> _Load:
     return _Load(cpus, stack, background, cites)
 
 
-@of_run("collector_cpu_ratio", why="the collector's CPU is not recorded")
+@of_run("collector_cpu_ratio", why="the collector's CPU usage was not recorded")
 def _collector(ctx: Context) -> Found:
     cores = [c for host in ctx.hosts if (c := host.collector_cores()) is not None]
     cites = [c for host in ctx.hosts for c in _ends(ctx, host, "collector_cpu_seconds")]
@@ -398,7 +402,7 @@ def _disk_free(ctx: Context) -> Found:
 @of_nodes(
     "storage_device_share",
     cluster="max",
-    why="the disk with the data is not recorded, or had no writes",
+    why="the data disk was not monitored, or had no writes",
 )
 def _device_share(ctx: Context, node: str) -> Found:
     """Return the share of a commit's time that the disk needs for a write and a flush."""

@@ -37,7 +37,7 @@ for _name, _entry in catalogue().items():
         of_nodes(_name, cluster="sum")(partial(_lines, _entry["lines"]))
 
 
-@of_run("sim_socket_shortage", why="neither logs nor answers of the simulator are in the bundle")
+@of_run("sim_socket_shortage", why="the bundle has no logs or status responses from the simulator")
 def _socket_shortage(ctx: Context) -> Found:
     """Search the whole recording, because the simulator may fail before the window starts."""
     logs = ctx.logs[SIM]
@@ -62,7 +62,7 @@ def _panics(ctx: Context, node: str) -> Found:
     return Seen(sum(t.count for t in panics), cites)
 
 
-@of_nodes("node_start_failed", why="no start-up line in its logs")
+@of_nodes("node_start_failed", why="the node's logs contain no startup message")
 def _start_failed(ctx: Context, node: str) -> Found:
     if ctx.value("node_last_words", node) not in (None, "none"):
         return Seen(True, ctx.cites("node_last_words", node))

@@ -239,7 +239,7 @@ class Metrics:
             return f"another node answered at the address of {node}"
         if after is None:
             reason = self.bundle.error(self.file(node))
-            return f"no scrape of {node} at the end" + (f": {reason}" if reason else "")
+            return f"the final scrape of {node} is missing" + (f": {reason}" if reason else "")
         if family in self.missing(node):
             return f"{node} does not export {self.missing(node)[family]}"
         if not after.known(family):
@@ -251,7 +251,7 @@ class Metrics:
         if before is None:
             if started is not None and window is not None and started >= window[0] - 1:
                 return None, after
-            return f"no scrape of {node} at the window's start"
+            return f"the initial scrape of {node} is missing"
         if before.file == after.file:
             return f"there is only one scrape of {node}"
         was = _start_time(before)

@@ -70,7 +70,9 @@ def _count(each: str, ctx: Context) -> Found:
 
 
 for _name in ("never_up", "unreachable", "frozen", "restarted"):
-    of_run(f"nodes_{_name}", why="unknown for every node")(partial(_count, f"node_{_name}"))
+    of_run(f"nodes_{_name}", why="the value is unknown for every node")(
+        partial(_count, f"node_{_name}")
+    )
 
 
 def _event(signs: Iterable[Seen], searched: Sequence[Citation]) -> Seen:
@@ -141,7 +143,7 @@ def _down_throughout(ctx: Context, node: str) -> Found:
     if alive := answers or scrapes or ctx.cite_usage(node, running[:1]):
         return Seen(False, alive)
     if ctx.bundle.scraped_once and not ctx.usage:
-        return "the node was only asked after the window"
+        return "the node was only probed after the measurement"
     failed = [ctx.bundle.cite(rel) for rel in ctx.metrics.failed_scrapes(node)[:2]]
     return Seen(True, _cite_probes(ctx, [*probes[:1], *probes[-1:]]) + failed)
 
@@ -164,7 +166,10 @@ def _absent(ctx: Context, node: str) -> Found:
 
 
 @of_nodes(
-    "node_unreachable_seconds", "node_unreachable_ratio", cluster="max", why="no healthz probes"
+    "node_unreachable_seconds",
+    "node_unreachable_ratio",
+    cluster="max",
+    why="/healthz was not probed",
 )
 def _unanswered(ctx: Context, node: str) -> Found:
     """Return how long a node did not answer: the time from each failed probe to the next probe."""
@@ -211,7 +216,7 @@ def _unreachable(ctx: Context, node: str) -> Found:
 # -- frozen ---------------------------------------------------------------------------------------
 
 
-@of_nodes("node_healthz_p99_ms", why="no healthz answers in the window")
+@of_nodes("node_healthz_p99_ms", why="/healthz did not respond during the measurement")
 def _healthz(ctx: Context, node: str) -> Found:
     probes = [p for p in _probes(ctx, node) if p.took is not None]
     p99 = quantile([(p.took or 0.0) * 1000 for p in probes if p.ok], 0.99)
@@ -255,7 +260,7 @@ def _state_seen(
     return Seen(True, cites, found[0].time, before[-1]) if before else Seen(True, cites)
 
 
-@of_nodes("node_standstill_ratio", why="no CPU samples of the nodes")
+@of_nodes("node_standstill_ratio", why="the CPU usage of the nodes was not sampled")
 def _standstill(ctx: Context, node: str) -> Found:
     """Return the share of samples in which the node used no CPU while a peer did."""
     samples = {n: cpu_samples(ctx, n) for n in ctx.nodes}
@@ -391,7 +396,7 @@ def _listed(ctx: Context) -> list[UsageSample]:
 # -- restarted ------------------------------------------------------------------------------------
 
 
-@of_nodes("node_restarted", "node_restarts", why="no start of the process is recorded")
+@of_nodes("node_restarted", "node_restarts", why="the start time of the process was not recorded")
 def _restarted(ctx: Context, node: str) -> Found:
     """Return whether a node started in the window, from scrapes, probes, its container and log."""
     scraped = [
@@ -458,7 +463,7 @@ def _first_starts(ctx: Context) -> dict[str, tuple[float, Citation]]:
     }
 
 
-@of_nodes("node_recent_start", cluster="max", why="no start of the process is recorded")
+@of_nodes("node_recent_start", cluster="max", why="the start time of the process was not recorded")
 def _recent_start(ctx: Context, node: str) -> Found:
     starts = ctx.bundle.once("first starts", lambda: _first_starts(ctx))
     if node not in starts or ctx.window is None:
@@ -469,7 +474,7 @@ def _recent_start(ctx: Context, node: str) -> Found:
     return Seen(age if _attached(ctx) and 0 < age <= RECENT_S else 0, [cite])
 
 
-@of_nodes("node_restarted_before", why="no start of the process is recorded")
+@of_nodes("node_restarted_before", why="the start time of the process was not recorded")
 def _restarted_before(ctx: Context, node: str) -> Found:
     """A recent start is a restart if the node answered before it, or its peers are older."""
     recent = ctx.seen("node_recent_start", node)

@@ -133,7 +133,7 @@ def _link(of: dict[str, _FailureReports]) -> tuple[str, ...]:
     return (one, other) if each_other else ()
 
 
-@of_nodes("answered_by_others", cluster="sum", why="no scrape of it")
+@of_nodes("answered_by_others", cluster="sum", why="this node was not scraped")
 def _answered_by_others(ctx: Context, node: str) -> Found:
     """Count the scrapes that another node answered: two hosts have the same address."""
     if ctx.metrics.before(node) is None:
@@ -146,7 +146,10 @@ def _answered_by_others(ctx: Context, node: str) -> Found:
 # -- calls between nodes --------------------------------------------------------------------------
 
 
-@of_nodes("push_rpc_latency_to_mean", why="no pushes from peers to this node, or no scrapes")
+@of_nodes(
+    "push_rpc_latency_to_mean",
+    why="no other node pushed deliveries to this node, or scrapes are missing",
+)
 def _pushes_to(ctx: Context, node: str) -> Found:
     pushes = ctx.bundle.once("pushes", lambda: _pushes(ctx))
     target = ctx.bundle.metrics_key(node).removeprefix("node")
@@ -196,16 +199,16 @@ def _opened(ctx: Context, node: str) -> Seen | None:
     return Seen(opened, [ctx.metrics.cite(scrape, points[0])])
 
 
-@of_nodes("connections_after", cluster="sum", why="no scrape at the end")
+@of_nodes("connections_after", cluster="sum", why="the final scrape is missing")
 def _after(ctx: Context, node: str) -> Found:
     last = _active(ctx, ctx.metrics.after(node))
     return last if last is not None and _at_start(ctx, node) else Seen(None)
 
 
-@of_nodes("connections_lost", cluster="sum", why="no scrapes at both ends")
+@of_nodes("connections_lost", cluster="sum", why="the initial or the final scrape is missing")
 def _lost(ctx: Context, node: str) -> Found:
     if any(each.host == LOAD_TOOL for each in ctx.bundle.topology.nodes):
-        return "the clients of a load tool leave before its last scrape"
+        return "the load generator disconnects its clients before the final scrape"
     start, end = ctx.window or (None, None)
     timed = [*ctx.metrics.between(node), *((end, s) for s in [ctx.metrics.after(node)] if s)]
     readings = [(time, now) for time, s in timed if (now := _active(ctx, s)) is not None]
@@ -226,7 +229,7 @@ def _lost(ctx: Context, node: str) -> Found:
     return Seen(lost, cites, since, not_before)
 
 
-@of_nodes("connections_lost_ratio", why="no scrapes at both ends")
+@of_nodes("connections_lost_ratio", why="the initial or the final scrape is missing")
 def _lost_share(ctx: Context, node: str) -> Found:
     lost, opening = ctx.seen("connections_lost", node), _at_start(ctx, node) or Seen(None)
     return Seen(ratio(number(lost.value), number(opening.value)), lost.cites)
@@ -234,7 +237,7 @@ def _lost_share(ctx: Context, node: str) -> Found:
 
 @of_nodes(
     "sends_missing_vs_peers",
-    why="too few senders or sendacks, or no scrapes, of this node or of its peers",
+    why="scrapes are missing, or the nodes had too few senders or acknowledgements to be compared",
 )
 def _missing(ctx: Context, node: str) -> Found:
     values, cites = ctx.bundle.once("missing", lambda: _sends_missing(ctx))

@@ -34,7 +34,7 @@ def _histogram(source: MetricSource, ctx: Context, node: str = "") -> Found:
     """Return a value from a histogram of one node, or of all nodes together."""
     pooled = waits = EMPTY
     cites: list[Citation] = []
-    why = "too few observations in the window"
+    why = "the metric has too few observations during the measurement"
     for name in (node,) if node else ctx.nodes:
         observed = ctx.metrics.histogram(name, source.family, source.labels)
         waited = ctx.metrics.histogram(name, source.behind, {}) if source.behind else EMPTY
@@ -202,9 +202,12 @@ for _name, _source in sources().items():
         of_run(_name)(partial(_histogram, _source))
 for _name, _entry in catalogue().items():
     if "over" in _entry:
-        _parts, _why = _entry["over"], "one of the two is unknown"
+        _parts, _why = (
+            _entry["over"],
+            "one of the values needed to calculate this signal is unknown",
+        )
         of_nodes(_name, why=_why)(partial(_share, _name, _parts))
         of_run(_name, why=_why)(partial(_share, _name, _parts))
     if "beside" in _entry:
-        _why = "it is unknown for this node or for its peers"
+        _why = "the value is unknown for this node or for the other nodes"
         of_nodes(_name, why=_why)(partial(_versus, _entry["beside"], _entry.get("best", False)))

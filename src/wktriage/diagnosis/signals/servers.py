@@ -46,7 +46,7 @@ EFFECT_POOLS = {"append": "append_effect", "post_commit": "post_commit"}
 LEAST_COLLECTIONS = 5
 """The minimum number of garbage collections for computing their interval."""
 
-NOT_SCRAPED = "no scrapes, or no observations in the window"
+NOT_SCRAPED = "scrapes are missing, or the metric has no observations during the measurement"
 
 
 def _observed(ctx: Context, node: str, family: str, labels: Labels) -> Histogram:
@@ -95,8 +95,14 @@ def _follower_wait(ctx: Context, node: str) -> tuple[float, float, list[Citation
     return wait * task.count, task.count, [*cites, *ctx.cites("local_store_mean", node)[:2]]
 
 
-@of_nodes("quorum_wait_mean", why="no quorum commits, or the time of the local store is unknown")
-@of_run("quorum_wait_mean", why="no quorum commits, or the time of the local store is unknown")
+@of_nodes(
+    "quorum_wait_mean",
+    why="there were no quorum commits, or the latency of the local store is unknown",
+)
+@of_run(
+    "quorum_wait_mean",
+    why="there were no quorum commits, or the latency of the local store is unknown",
+)
 def _quorum_wait(ctx: Context, node: str = "") -> Found:
     """Return how long appends wait for followers, after the local store."""
     waits = [_follower_wait(ctx, name) for name in ((node,) if node else ctx.nodes)]
@@ -109,7 +115,7 @@ def _quorum_wait(ctx: Context, node: str = "") -> Found:
 @of_nodes(
     "worst_send_server_latency_p99",
     cluster="max",
-    why="no metrics series with enough observations",
+    why="no time series has enough observations",
 )
 def _worst_step(ctx: Context, node: str) -> Found:
     steps: list[tuple[float, Scrape]] = []
@@ -237,7 +243,10 @@ def _unacknowledged(ctx: Context, node: str) -> Found:
 # -- channels that are created --------------------------------------------------------------------
 
 
-@of_run("channel_metadata_created_ratio", why="creations or the number of channels are unknown")
+@of_run(
+    "channel_metadata_created_ratio",
+    why="the number of created channels or the total number of channels is unknown",
+)
 def _created_ratio(ctx: Context) -> Found:
     if ctx.metrics.with_warmup:
         return "the only scrape also counts the channels that the warm-up created"
@@ -271,7 +280,9 @@ def _creation_mean(ctx: Context, node: str = "") -> Found:
 # -- Go's garbage collector -----------------------------------------------------------------------
 
 
-@of_nodes("node_gc_headroom", cluster="min", why="too few garbage collections in the window")
+@of_nodes(
+    "node_gc_headroom", cluster="min", why="too few garbage collections ran during the measurement"
+)
 def _headroom(ctx: Context, node: str) -> Found:
     """Return the bytes allocated between two collections, relative to the heap in use."""
     ends = ctx.metrics.ends(node, COLLECTIONS)
@@ -292,7 +303,7 @@ def _collections(scrape: Scrape | None) -> Point | None:
     return next((p for p in points if p.name == COLLECTIONS + "_count"), None)
 
 
-@of_nodes("node_gc_cpu_share", cluster="max", why="no CPU profile, or a damaged one")
+@of_nodes("node_gc_cpu_share", cluster="max", why="the CPU profile is missing or damaged")
 def _collecting(ctx: Context, node: str) -> Found:
     """Return the garbage collector's share of the node's CPU time, from the CPU profile."""
     cpu = profiles.read(ctx.bundle)[node].cpu

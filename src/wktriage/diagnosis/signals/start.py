@@ -82,7 +82,11 @@ def _explain(ctx: Context, name: str, config: str) -> tuple[Seen, Seen]:
     if WAITED in text:
         return (Seen("none", log_cites),) * 2
     about, cites = _related_setting(ctx, name, config, text)
-    words = _quoted(text, status) if ctx.bundle.exists(log) else "its output was not collected"
+    words = (
+        _quoted(text, status)
+        if ctx.bundle.exists(log)
+        else "the output of the process was not collected"
+    )
     return Seen(words, log_cites + restarts), Seen(about, cites or log_cites or restarts)
 
 
@@ -159,12 +163,14 @@ def _related_setting(
     # Variables come first, as they override the file.
     setting = _named(words, [*variables, *_settings(ctx, config)])
     if setting is None:
-        return f"no setting that we know in {source}" + (f" or {NODE_ENV}" if variables else ""), []
+        return f"no known setting in {source}" + (f" or {NODE_ENV}" if variables else ""), []
     if setting.line is None:
         cites = ctx.document("fingerprint.json", f"/inputs/{NODE_ENV}/{setting.name}")[1]
         return f"{setting.name} in {NODE_ENV}", cites
     cite = ctx.bundle.cite(config, line=setting.line.number, excerpt=setting.line.text)
-    remedy = " (stop what holds that port, or set port_offset)" if IN_USE in words else ""
+    remedy = (
+        " (stop the program that uses that port, or set port_offset)" if IN_USE in words else ""
+    )
     return f"{setting.name} in {source}{remedy}", [cite]
 
 

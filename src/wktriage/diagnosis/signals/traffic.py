@@ -166,7 +166,7 @@ def _offered_rate(ctx: Context) -> Found:
     return Seen(offered or None, _cite_workload(ctx, *fields))
 
 
-@of_run("counter_intervals", "publication_coverage", why="no measured window")
+@of_run("counter_intervals", "publication_coverage", why="the run has no measured window")
 def _publications(ctx: Context) -> Found:
     """Return the number of steps, and the share of the window without missed publications.
 
@@ -218,7 +218,7 @@ def _against_offer(ctx: Context) -> Found:
         return "the offered rate is not recorded" if counted else client.totals(ctx) or NO_STEPS
     sent, seconds = sum(s.sent for s in counted), _seconds(counted)
     if offer * seconds < 1:
-        return "not even one message was due"
+        return "the rate is too low to send a message during the measurement"
     attempted = sent + sum(s.send_errors for s in counted)
     ends = _cite(ctx, "messages_sent", counted)
     basis = [*ctx.cites("offered_rate")[:2], *ends]
@@ -272,7 +272,7 @@ def _unsent_due_to_failures(step: CounterStep, offered: float) -> float:
 # -- failures -------------------------------------------------------------------------------------
 
 
-@of_run(*ERRORS, "send_error_ratio", "recv_error_ratio", why="nothing was sent, nothing failed")
+@of_run(*ERRORS, "send_error_ratio", "recv_error_ratio", why="no send was attempted")
 def _errors(ctx: Context) -> Found:
     counted = _steps(ctx)
     if not counted:
@@ -406,11 +406,11 @@ def _cite_workload(ctx: Context, *fields: str) -> list[Citation]:
 def _refusal(ctx: Context) -> Found:
     if refused := ctx.logs[SIM].matching(REFUSED):
         why = refused[0].excerpt.partition(REFUSED)[2].lstrip(": ")
-        return Seen(clean(why, 160) or "it gives no reason", ctx.cite_templates(refused[:2]))
+        return Seen(clean(why, 160) or "no reason was given", ctx.cite_templates(refused[:2]))
     return Seen("none", ctx.cite_status("state", *ctx.answered[:1]))
 
 
-@of_run("workload_mismatch", why="the requested workload, or the one that ran, is not recorded")
+@of_run("workload_mismatch", why="the requested or the actual workload was not recorded")
 def _mismatch(ctx: Context) -> Found:
     source = "config/workload.json"
     asked = ctx.bundle.read_json(source)
@@ -438,7 +438,7 @@ def _equal(asked: object, effective: object) -> bool:
     return str(asked).removesuffix("/s") == str(effective).removesuffix("/s")
 
 
-@of_run("verify_recv_on", "warmup_touches_all", why="it is not recorded")
+@of_run("verify_recv_on", "warmup_touches_all", why="this value was not recorded")
 def _modes(ctx: Context) -> Found:
     verify, warmup = ctx.asked("verify_recv"), parse_duration(ctx.asked("warmup"))
     # The simulator treats any other mode as "none".
@@ -480,7 +480,8 @@ def _in_flight(ctx: Context) -> Found:
     "send_cycle_time",
     "cycle_share_outside_servers",
     "in_flight_limit_binds",
-    why="the simulator kept up with the offer, or its limit, rate or server latency is unknown",
+    why="the simulator reached the requested rate, or its concurrency limit, rate or server "
+    "latency is unknown",
 )
 def _cycle(ctx: Context) -> Found:
     """Return how long a message is in flight, and which share of that is outside the servers."""
@@ -521,7 +522,10 @@ def _per_channel(ctx: Context) -> Found:
 # -- users ----------------------------------------------------------------------------------------
 
 
-@of_run("active_users_changes", why="no status in the window has the number of users")
+@of_run(
+    "active_users_changes",
+    why="the simulator did not report its number of users during the measurement",
+)
 def _users(ctx: Context) -> Found:
     inside = [s for s in ctx.answered if within(ctx.window, s.time)]
     counted = [s for s in inside if s.active_users is not None]

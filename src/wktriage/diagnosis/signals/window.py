@@ -13,12 +13,12 @@ from wktriage.core.times import parse_time
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, within
 from wktriage.diagnosis.text import clean
 
-NO_WINDOW = "no measured window"
+NO_WINDOW = "the run has no measured window"
 NO_ANSWER = "the simulator never answered"
 
 NO_TWIN = (
-    "run the same command with mode=clean and another data_root (clean deletes its data), then "
-    "this one again"
+    "run the same command with mode=clean and another data_root (a clean run deletes the data in "
+    "it), and then repeat this run"
 )
 """Advice for repeating a run with clean data. The bundle does not record the exact command."""
 
@@ -68,7 +68,7 @@ def _valid(ctx: Context) -> Found:
     return Seen(valid if isinstance(valid, bool) else None, cites)
 
 
-@of_run("collector_jitter_p99_ms", why="the cadence is not recorded")
+@of_run("collector_jitter_p99_ms", why="the sampling interval was not recorded")
 def _jitter(ctx: Context) -> Found:
     late, cites = ctx.document("window.json", "/cadence/jitter_ms/p99")
     return Seen(number(late), cites)
@@ -112,7 +112,12 @@ def _unreadable(ctx: Context) -> Found:
     return Seen(len(damaged(ctx.bundle)), _edges(ctx))
 
 
-@of_run("status_samples", "status_coverage", "status_longest_gap", why="too few status samples")
+@of_run(
+    "status_samples",
+    "status_coverage",
+    "status_longest_gap",
+    why="there are too few status samples",
+)
 def _coverage(ctx: Context) -> Found:
     if ctx.span is None:
         return {}
@@ -153,7 +158,7 @@ def _simulator_state(ctx: Context) -> Found:
     }
 
 
-@of_run("counters_moved", why="no status in the window")
+@of_run("counters_moved", why="the simulator reported no status during the measurement")
 def _moved(ctx: Context) -> Found:
     if ctx.window is None:
         return Seen(False, _edges(ctx) if ctx.answered else [])
@@ -203,7 +208,7 @@ def _baseline_passed(ctx: Context) -> Found:
 # -- the onset ------------------------------------------------------------------------------------
 
 
-@of_run("onset_seen", why="no evidence with a time is recorded")
+@of_run("onset_seen", why="the evidence contains no timestamps")
 def _onset(ctx: Context) -> Found:
     """Return the earliest sign of a problem, with its time."""
     signs = [s for name in SIGNS for s in ctx.everywhere(name)]

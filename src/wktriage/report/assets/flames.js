@@ -1,4 +1,4 @@
-/* Draws a flame graph when its section is opened. Without this, the tables of functions remain. */
+/* Draws a flame graph when its section is opened. Without JavaScript, only the tables are shown. */
 (function () {
   "use strict";
   var flames = JSON.parse(document.getElementById("data").textContent).flames;
@@ -50,8 +50,8 @@
         return !box.ancestors().slice(1).some(function (caller) { return caller.highlight; });
       }).sort(function (a, b) { return b.data.value - a.data.value; });
       var sum = matches.reduce(function (total, box) { return total + box.data.value; }, 0);
-      status.textContent = !search.value ? "" : !sum ? "No such function in this graph." :
-        "Found in " + amount(sum / root.value, "share") + " of the graph. Enter zooms in.";
+      status.textContent = !search.value ? "" : !sum ? "No function in this graph matches." :
+        "Found in " + amount(sum / root.value, "share") + " of the graph. Press Enter to zoom in.";
     }
 
     function draw() {

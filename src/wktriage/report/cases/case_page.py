@@ -96,7 +96,7 @@ def _answer(case: Case) -> Answer:
         verify = commands.line("wktriage", "verify-fix", case=case.id)
         return replace(answer, next=("Fix the code. Then verify the fix:",), command=verify)
     done = answer.outcome in ("same", "better", "as_expected", "healthy")
-    return replace(answer, next=next_steps(answer) or ("Nothing.",) * done)
+    return replace(answer, next=next_steps(answer) or ("No action is needed.",) * done)
 
 
 def _of_experiments(case: Case) -> Answer:

@@ -190,7 +190,7 @@ def _growth(document: CaseFile) -> list[tuple[str, str]]:
             clean(cost.name, 80),
             *(short(float(f"{value:.3g}")) for value in cost.values),
             clean(cost.unit, 30),
-            f"{cost.exponent:.1f}, not {cost.expected_exponent}",
+            f"{cost.exponent:.1f} (expected: {cost.expected_exponent})",
         ]
         for cost in growth.fit.findings[:MAX_TABLE_ROWS]
     ]
@@ -245,13 +245,18 @@ def method(document: CaseFile, comparison: Comparison) -> str:
     if comparison.share < 1:
         text += f" ({show(comparison.share, 'share')} of the scenario, to fit this machine)"
     if rate and rate[0] > rate[-1]:
-        text += f". The first pair saturated the CPU at {rate[0]:.3g}, so only its costs count"
+        text += (
+            f". The first pair saturated the CPU at {rate[0]:.3g}, so its latencies were ignored"
+        )
     if busy and own:
         others = max(0.0, fmean(busy) - fmean(own) * (2 if comparison.together else 1))
         text += f". The host was {show(fmean(busy), 'share')} busy"
-        text += f", {show(others, 'share')} with other programs"
+        text += f", {show(others, 'share')} due to other programs"
     if disturbed := sum(len(trial.runs) for trial in series.trials if trial.disturbed):
         text += f". Excluded and repeated: {counted(disturbed, 'disturbed run')}"
     if comparison.learning:
-        text += ". Later comparisons may need fewer pairs, as this machine's noise becomes known"
+        text += (
+            ". Later comparisons may need fewer pairs, because this machine's noise is measured "
+            "in each one"
+        )
     return f"{text}."

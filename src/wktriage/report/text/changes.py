@@ -144,7 +144,7 @@ def consumers(verdict: Verdict) -> list[list[str]]:
         ]
         for site in sorted(sites, key=lambda site: -site["share"])[:CONSUMERS_SHOWN]
     ]
-    return [["most CPU time", "share", "per message", ""], *rows]
+    return [["top functions by CPU", "share", "per message", ""], *rows]
 
 
 def shown(verdict: Verdict, *, with_latency: bool = True) -> tuple[str, list[list[str]]]:

@@ -63,7 +63,7 @@ def _compared_cells(path: JourneyPath) -> Iterator[list[str]]:
         for change in (c for c in path["changes"][:TERMINAL_LINES] if c["measure"] in measures):
             name, values = f"  {short(change['function'])}", (change["before"], change["now"])
             if change["measure"] in COUNTS:
-                unit = "waits" if change["measure"] == "count" else "steps in a row"
+                unit = "waits" if change["measure"] == "count" else "sequential steps"
                 yield [name, *(show(round(value, 1)) for value in values), unit]
             else:
                 yield [name, *map(milliseconds, values), change["kind"]]
@@ -96,7 +96,7 @@ def notices(verdict: Verdict) -> list[tuple[str, str]]:
     if (path := verdict.get("critical_path")) is None:
         return []
     if not path.get("version_recognized", True):
-        return [("unknown", say("path_unrecognized"))]
+        return [("note", say("path_unrecognized"))]
     network = path.get("slower_network")
     return [("network", say("path_network", seconds=network))] if network else []
 
@@ -121,4 +121,4 @@ def _total(times: list[PathTimes]) -> PathTimes:
 def rows(verdict: Verdict) -> list[tuple[str, str]]:
     """Return the table and what is unknown as terminal rows."""
     header, *body = cells(verdict) or [[]]
-    return [*table(header, body, right=(1, 2)), ("unknown", unknown(verdict))]
+    return [*table(header, body, right=(1, 2)), ("note", unknown(verdict))]

@@ -41,6 +41,7 @@ _SYMPTOMS = {
     **dict.fromkeys(("capacity", "deliveries"), "SLOW"),
 }
 _IN_CODE = {"panic": "CRASH", "heap_leak": "LEAK", "goroutine_leak": "LEAK"}
+_GATE_RANKS = {"at fault": 0, "gate": 1, "changed": 2}
 _OLD_DATA = "history_sensitive"
 _CONFIRM_CHANGE = "A single comparison can be wrong. To confirm it with repeated runs, use:"
 _LATENCIES = {
@@ -112,25 +113,29 @@ def verdict_rows(
         (0, _answer(verdict)),
         *_client(verdict),
         (2, [("changed", verdict["findings"][0]["text"])] if changed else []),
-        (0 if "gate" in verdict else 2, _source(source)),
-        (0, verdict_text.gate_rows(verdict)),
+        (2, _source(source)),
+        *((_GATE_RANKS[row[0]], [row]) for row in verdict_text.gate_rows(verdict)),
         (0, _reason(verdict, "stages", "stages")),
         (7 if "gate" in verdict else 0, _reason(verdict, "queues", "queues")),
         (0 if verdict["component"] == "presence" else 4, _reason(verdict, "deliveries", "step")),
         (2 if verdict["component"] == "node_process" else 4, _reason(verdict, "routes", "also")),
-        (0, _first("unknown", _uncounted(verdict))),
+        (0, _first("note", _uncounted(verdict))),
         (
             0 if shows_path else 2,
             critical_path.rows(verdict) if shows_path or _asks_where(verdict) else [],
         ),
-        (0, compared if "changes" in verdict else []),
+        (
+            3 if "gate" in verdict and not healthy else 0,
+            compared[:1] if "changes" in verdict else [],
+        ),
+        (0, compared[1:] if "changes" in verdict else []),
         (0, [] if shows_path else critical_path.notices(verdict)),
         (0, [(label, text) for label, text in source if label == DIFF][:1]),
         (1, [("drift", changes.drift(verdict))]),
         (0 if healthy and not changed else 4, _first("finding", findings)),
         (2, [] if "changes" in verdict else compared),
-        (0, _first("unknown", verdict_text.unchecked(verdict))),
-        (0 if blind else 5, [("unknown", verdict_text.missing_metrics(verdict))]),
+        (0, _first("note", verdict_text.unchecked(verdict))),
+        (0 if blind else 5, [("note", verdict_text.missing_metrics(verdict))]),
         (0, [("read", verdict["evidence"].get("read", ""))]),
         (1, _stops(verdict)),
         (0, _next(verdict, step) if findings or changed or not healthy else []),
@@ -199,7 +204,7 @@ def _reason(verdict: Verdict, rule: str, label: str) -> list[Row]:
 def _uncounted(verdict: Verdict) -> list[str]:
     """Return the caveats of a healthy run about deliveries that could not be checked."""
     return [
-        f"{row['what']}: {row['why']}"
+        verdict_text.not_checked(row)
         for row in (verdict["unknown"] if verdict["category"] == HEALTHY else ())
         if row["check"] in ("delivery_steps", "load_recovery")
         or row["signal"] in ("unsettled", "routes_awaited")
@@ -316,7 +321,7 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
     elif verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
         text = "To confirm this finding at a lower load, run:"
     elif verdict["hypothesis"]["id"] == "accumulated_data":
-        text = "Keep the old data, which reproduces the failure. Confirm with another clean run:"
+        text = "Keep the old data to reproduce the failure. To confirm that empty data works, run:"
     elif place and proposed["by"] == "person" and step.experiment:
         text = "Before you change the code, confirm this cause at a lower load:"
         command = step.experiment

@@ -5,11 +5,12 @@ They quote evidence, so callers must escape them.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from wktriage.core import commands
-from wktriage.diagnosis.document import NextExperiment, Verdict
+from wktriage.diagnosis.document import NextExperiment, Unknown, Verdict
 from wktriage.diagnosis.findings.finding import LEAKS
 from wktriage.diagnosis.text import LIKELY, confidence_word, counted
 from wktriage.report.text import changes
@@ -20,9 +21,9 @@ FAMILIES_SHOWN = 4
 NODES_SHOWN, MISMATCHES_SHOWN, DIGEST_SHOWN = 6, 5, 16
 IMPACTS = {
     "failed": ("failed_sends",),
-    "not received": ("failed_receives",),
-    "not sent": ("displaced", "not_sent"),
-    "late": ("slow",),
+    "were not received": ("failed_receives",),
+    "were not sent": ("displaced", "not_sent"),
+    "were late": ("slow",),
 }
 """What happened to messages, with the kinds of the symptom that count for it."""
 
@@ -119,7 +120,7 @@ def _miscounted(verdict: Verdict) -> list[str]:
 
 
 def _rounded(share: float) -> str:
-    return f"{100 * share:.0f} %" if share >= 0.01 else percent(share)
+    return f"{100 * share:.0f} %" if share >= 0.01 else percent(round(share, 3) or share)
 
 
 def nodes(verdict: Verdict) -> str:
@@ -190,7 +191,7 @@ def next_step(
     """
     step = verdict["next_experiment"]
     if verdict["category"] == "healthy" and not verdict["findings"]:
-        return NextStep("Nothing")
+        return NextStep("No action is needed.")
     command, experiment = (
         completed(naming(text or "", verdict["bundle"], run), stack or {})
         for text in (step["command"], step["experiment"])
@@ -296,7 +297,7 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         ("since", since(verdict)),
         ("read", verdict["evidence"].get("read")),
         ("confidence", confidence_label(verdict)),
-        ("do now", next_step(verdict).change),
+        ("next", next_step(verdict).change),
         ("expected", say("expected_next", condition=_condition(check)) if check else None),
         *(("finding", text) for text in findings(verdict)),
         *(("because", text) for text in reasons if text != verdict["headline"]),
@@ -305,8 +306,8 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         ("category", verdict["category"]),
         ("why not", f"{other['category']}: {other['why_not']}"),
         ("code", None if healthy else say("code_change", **fix)),
-        *(("unchecked", text) for text in unchecked(verdict)),
-        ("no metrics", missing_metrics(verdict)),
+        *(("note", text) for text in unchecked(verdict)),
+        ("note", missing_metrics(verdict)),
         ("unknown", say("unknown_count", count=missing) if missing else None),
         ("bundle", identity(verdict)),
     ]
@@ -318,13 +319,19 @@ def gate_rows(verdict: Verdict) -> list[tuple[str, str]]:
     """Return label and text of the rows about a run of WuKongIM's gate, after its criteria."""
     if (gate := verdict.get("gate")) is None:
         return []
-    rows = {"at fault": gate["fault"], "the gate": gate["disagreement"], "changed": gate["changed"]}
+    rows = {"at fault": gate["fault"], "gate": gate["disagreement"], "changed": gate["changed"]}
     return [(label, text) for label, text in rows.items() if text]
+
+
+def not_checked(row: Unknown) -> str:
+    """Return two sentences: what could not be checked, and why."""
+    why = re.sub(r"^[a-z]+ ", lambda word: word[0].capitalize(), row["why"])  # not a node or file
+    return f"Could not check {row['what']}. {why}"
 
 
 def unchecked(verdict: Verdict) -> list[str]:
     """Return the checks that were due and could not be made, if the run is inconclusive."""
-    due = [f"{row['what']}: {row['why']}" for row in verdict["unknown"] if row["due"]]
+    due = [not_checked(row) for row in verdict["unknown"] if row["due"]]
     if "gate" in verdict and verdict["category"] != "insufficient_evidence":
         # A file that the gate's folder lacks is named whatever the verdict is.
         return [

@@ -106,7 +106,7 @@ hypotheses:
       from: fails
       to: succeeds
       scenario: smoke-default
-      person: Fix the startup error in the log of {{ nodes }}.
+      person: Read the logs of {{ nodes }}, and fix the startup error.
       check: nodes_never_up == 0
     expected_result: The simulator runs smoke-default, and the run is healthy.
     stop_condition: Stop when a node's log says why it refuses to start. Fix that first.
@@ -118,7 +118,7 @@ hypotheses:
       variable: start of {{ nodes }}
       from: fails
       to: succeeds
-      person: Fix the startup error of {{ nodes }}, which concerns {{ node_last_words_about }}.
+      person: Fix the startup error of {{ nodes }}. It refers to {{ node_last_words_about }}.
       check: nodes_never_up == 0
     expected_result: Every node starts.
     stop_condition: Stop when a node exits with a different error.
@@ -131,7 +131,7 @@ hypotheses:
       variable: start of the simulator
       from: fails
       to: succeeds
-      person: Fix the startup error of the simulator, which concerns {{ sim_last_words_about }}.
+      person: Fix the simulator's startup error. It refers to {{ sim_last_words_about }}.
       check: sim_ever_running == true
     expected_result: The simulator runs.
     stop_condition: Stop when the simulator exits with a different error.
@@ -242,7 +242,7 @@ hypotheses:
       variable: workers of the load generator
       from: one is lost
       to: all run to the end
-      person: Check the worker's log in logs/compose and its host to find out why it exited.
+      person: To find out why the worker exited, check its host and its log in logs/compose.
       check: workers_lost == 'none'
     expected_result: At least 95 % of the load is sent.
     stop_condition: Stop at the first error.
@@ -282,7 +282,7 @@ hypotheses:
       variable: descriptors and ports of the simulator
       from: used up
       to: twice as many
-      person: Raise the simulator's limit on open files and its range of ports.
+      person: Raise the simulator's open file limit, and widen its local port range.
       check: sim_descriptors_used <= 0.7
     expected_result: At least 95 % of the load is sent, and no send fails.
     stop_condition: Stop when a node runs out of descriptors itself.
@@ -315,7 +315,7 @@ hypotheses:
     statement: >-
       The servers acknowledge a message before a quorum has stored it, or omit it when they read the history.
     falsification_test: &anomaly_remains >-
-      Correct only that code in a trial build. The hypothesis is wrong if the client reports the same anomaly.
+      Correct only that code in a test build. The hypothesis is wrong if the client reports the same anomaly.
     experiment:
       kind: state
       variable: code that stores and reads messages
@@ -458,7 +458,7 @@ hypotheses:
   stuck_append:
     statement: An append that failed during the fault stays pending, so its channel refuses all later sends.
     falsification_test: >-
-      Release failed appends in a trial build. The hypothesis is wrong if the channels still refuse sends.
+      Release failed appends in a test build. The hypothesis is wrong if the channels still refuse sends.
     experiment:
       kind: state
       variable: appends that failed during the fault
@@ -477,7 +477,7 @@ hypotheses:
       variable: presence routes after a change of leader
       from: restored by heartbeats
       to: restored at once
-      person: In a trial build, register the presence routes again when a slot's leader changes.
+      person: In a test build, register the presence routes again when a slot's leader changes.
       check: users_without_route == 0
     expected_result: Deliveries recover as fast as sends.
     stop_condition: Stop if deliveries are missed although every user has a route.
@@ -491,7 +491,7 @@ hypotheses:
       variable: state of {{ nodes }}
       from: paused
       to: running throughout
-      person: "Run: {{ unpause }}. Find out who paused {{ it }}."
+      person: Use "{{ unpause }}", and find out why {{ nodes }} {{ was }} paused.
       check: not any_node(node_paused == true)
     expected_result: The same run is healthy.
     stop_condition: Stop when {{ they }} {{ is }} paused again.
@@ -528,7 +528,9 @@ hypotheses:
       variable: memory limit of {{ nodes }}
       from: reached
       to: twice as high
-      person: Raise the memory limit of {{ nodes }}. If {{ its }} memory keeps growing at a steady load, it is a leak.
+      person: >-
+        Raise the memory limit of {{ nodes }}. If {{ its }} memory keeps growing at a steady load, look for a memory
+        leak.
       check: not any_node(node_oom_killed == true)
     expected_result: "{{ nodes }} {{ runs }} throughout, and the run is healthy."
     stop_condition: Stop when {{ they }} {{ is }} killed again.
@@ -566,7 +568,9 @@ hypotheses:
       variable: client connections of {{ nodes }}
       from: closed during the run
       to: kept open
-      person: Find out what closes the connections to {{ nodes }}. Check its close reasons, then proxies and firewalls.
+      person: >-
+        Find out what closes the connections to {{ nodes }}. Check the close reasons in the metrics, and any proxies or
+        firewalls.
       check: connections_lost == 0
     expected_result: No connection is lost, and no send fails.
     stop_condition: Stop at the first lost connection.
@@ -580,7 +584,7 @@ hypotheses:
       variable: free disk space of {{ nodes }}
       from: none
       to: a tenth of the disk or more
-      person: Free 10 % of the disk, or move the data to another disk (--data-root DIR). Find out what filled it.
+      person: Free 10 % of the disk, or move the data to another disk (--data-root DIR). Find out what filled the disk.
       check: disk_free_ratio >= 0.1 and disk_full_logged == 0
     expected_result: No commit and no send fails.
     stop_condition: Stop when free space falls below a tenth again.
@@ -642,7 +646,7 @@ hypotheses:
       variable: descriptor limit of {{ nodes }}
       from: used up
       to: twice as high
-      person: Raise the limit on open files of {{ nodes }}.
+      person: Raise the open file limit (ulimit -n) of {{ nodes }}.
       check: node_descriptors_used <= 0.7
     expected_result: No send and no receive fails.
     stop_condition: Stop when the number of open files keeps growing at a steady load. That is a leak.
@@ -685,8 +689,8 @@ hypotheses:
       from: failing
       to: working
       person: >-
-        Look up the other nodes' names on {{ nodes }}, and read /etc/resolv.conf there. The errors in its log name the
-        name server and what it answered.
+        Check DNS resolution and /etc/resolv.conf on {{ nodes }}. The logged errors show the DNS server and its
+        response.
       check: name_lookups_failed == 0
     expected_result: No send fails.
     stop_condition: Stop when messages still fail within a minute after the names can be resolved.
@@ -700,8 +704,8 @@ hypotheses:
       from: running with stuck channels
       to: restarted
       person: >-
-        Restart {{ nodes }}, and look for the channels in its error log (channel_append_batch_failed). Channels that
-        stay stuck indicate a bug in the server.
+        Restart {{ nodes }}, and search the error log for channel_append_batch_failed to find the channels. If they
+        stay stuck, the server has a bug.
       check: append_errors_backpressured == 0
     expected_result: No send fails.
     stop_condition: Stop when the restarted node refuses messages within a minute.
@@ -831,7 +835,7 @@ hypotheses:
       variable: code of that step
       from: as it is
       to: passing on each delivery once
-      person: Find the drop or retry just before that step, and remove it in a trial build.
+      person: Find and fix the code that drops or retries deliveries at this step.
       check: deliveries_lost_ratio == 0 and deliveries_repeated_ratio == 0
     expected_result: Every delivery happens exactly once.
     stop_condition: Stop if the count of another step is wrong, and investigate that step.
@@ -877,7 +881,7 @@ hypotheses:
       variable: "code of {{ call_site }}"
       from: with the wait
       to: without it
-      person: "Remove that wait in a trial build."
+      person: "Make a test build without this wait."
       check: run_failed == false
     expected_result: The run meets its criteria, and no goroutines are blocked at this line.
     stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
@@ -891,7 +895,7 @@ hypotheses:
       variable: "code of {{ call_site }}"
       from: with this work
       to: without it
-      person: "Skip or cache that function's work in a trial build."
+      person: "Skip or cache that function's work in a test build."
       check: run_failed == false
     expected_result: The CPU time per message falls by this function's share, and the run meets its criteria.
     stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
@@ -905,7 +909,7 @@ hypotheses:
       variable: "code of {{ call_site }}"
       from: keeps the memory
       to: releases it
-      person: "Find what retains that memory. Release it in a trial build."
+      person: "Find what retains that memory. Release it in a test build."
       check: live_heap_gain < 16000000
     expected_result: The live heap levels off.
     stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
@@ -920,7 +924,7 @@ hypotheses:
       variable: "code of {{ call_site }}"
       from: leaves goroutines behind
       to: ends them
-      person: "Make those goroutines exit in a trial build."
+      person: "Make those goroutines exit in a test build."
       check: goroutines_gain < 100
     expected_result: The number of goroutines levels off.
     stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
@@ -933,7 +937,7 @@ hypotheses:
       variable: "code that returns '{{ error }}'"
       from: returns the error
       to: does not
-      person: "Find out why '{{ error }}' is returned. Prevent it in a trial build."
+      person: "Find out why '{{ error }}' is returned. Prevent it in a test build."
       check: run_failed == false
     expected_result: The error is not logged any more, and no message fails.
     stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.
@@ -946,7 +950,7 @@ hypotheses:
       variable: "code of {{ call_site }}"
       from: panics
       to: does not
-      person: "Read {{ call_site }}. Prevent the panic in a trial build."
+      person: "Read {{ call_site }}. Prevent the panic in a test build."
       check: run_failed == false
     expected_result: No node panics, and the run meets its criteria.
     stop_condition: Stop if the next run fails in the same way although this line of code is no longer reported.

@@ -98,7 +98,9 @@ def _named(variable: str, value: str) -> Program:
     if value.startswith(ON_HOSTS):
         file = value.removeprefix(ON_HOSTS)
         if not file.startswith("/"):
-            raise UsageError(f"{variable}={value}: must be an absolute path on the hosts")
+            raise UsageError(
+                f"{variable}={value} is invalid. It must be an absolute path on the hosts."
+            )
         return Program(file, on_hosts=True)
     path = (Path.cwd() / Path(value).expanduser()).resolve()
     if not path.is_file():

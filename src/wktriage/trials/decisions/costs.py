@@ -194,7 +194,7 @@ def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
     changes = {row.change for row in deciding}
     if changes == {"same"}:
         limits = [f"{row.title} {show(row.effect.min_effect, 'share')}" for row in deciding]
-        return Answer("same", f"Any change is below these limits: {', '.join(limits)}.")
+        return Answer("same", f"Changes larger than these were ruled out: {', '.join(limits)}.")
     outcome: str = next((change for change in MOVED if change in changes), UNCLEAR)
     undecided = [row.effect for row in deciding if row.change == UNCLEAR]
     if outcome == "better" and any(e.high is None or e.high >= e.min_effect for e in undecided):
@@ -204,7 +204,10 @@ def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
         site = next(filter(None, map(_call_site, named)), "")
         return Answer(outcome, f"Head is {outcome}: {_listed(named)}.{site}")
     if (first := likeliest_regression(named)) is None:
-        return Answer(outcome, f"No rise was seen, but these are undecided: {_listed(named)}.")
+        return Answer(
+            outcome,
+            f"No increase was confirmed, but these results are inconclusive: {_listed(named)}.",
+        )
     why = f"The most likely regression is {_listed([first])}, which may still be noise."
     return Answer(outcome, why + _call_site(first))
 
@@ -257,8 +260,12 @@ def _by_failures(pairs: Pairs) -> Answer | None:
     chance = ranks.fisher((len(base), len(pairs)), (len(head), len(pairs)))
     if lead == len(pairs) >= MIN_FAILED_PAIRS or chance <= FISHER_ALPHA:
         if len(head) > len(base):
-            return Answer("worse", f"Head fails where base does not: {head[-1].rstrip('.')}.")
-        return Answer("better", f"Head passes where base fails: {base[-1].rstrip('.')}.")
+            return Answer(
+                "worse", f"Head fails, but base passes. In the failed run: {head[-1].rstrip('.')}."
+            )
+        return Answer(
+            "better", f"Head passes, but base fails. In the failed run: {base[-1].rstrip('.')}."
+        )
     counts = f"{len(base)} of base and {len(head)} of head"
     why = f"Some runs failed, {counts}: {(head or base)[-1].rstrip('.')}."
     if len(pairs) < MIN_FAILED_PAIRS or lead > len(pairs) / 2:

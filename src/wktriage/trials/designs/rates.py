@@ -110,7 +110,9 @@ class RateSearch:
     def limit(self) -> float:
         """The limit for the p99 in seconds. Raises UsageError."""
         if not (seconds := parse_duration(self.p99)):
-            raise UsageError(f"p99={self.p99}: must be a duration such as 200ms or 1.5s")
+            raise UsageError(
+                f"p99={self.p99} is invalid. It must be a duration such as 200ms or 1.5s."
+            )
         return seconds
 
     @property

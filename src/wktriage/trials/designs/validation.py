@@ -119,8 +119,8 @@ def refusals(
     before, after = parse_rate(variable.before), parse_rate(variable.after)
     if variable.knob == "rate" and before is not None and after is not None and after <= before:
         found["same_prediction"] = (
-            "A lower rate helps whatever the cause is, so it proves nothing. "
-            "Change the variable that the hypothesis blames."
+            "A lower rate helps with almost any cause, so it proves nothing. Change the variable "
+            "that your hypothesis is about."
         )
     return {name: why for name, why in found.items() if why}
 

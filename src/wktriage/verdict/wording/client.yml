@@ -2,7 +2,7 @@
 # What the verifying client observed (Jinja; diagnosis/clients/ has the facts).
 
 anomaly: >-
-  {% if kind == 'stale_reads' %}A read of the history missed {{ count | counted('acknowledged message') }} that
+  {% if kind == 'stale_reads' %}History reads missed {{ count | counted('acknowledged message') }} that
   appeared later (stale reads).
   {% else %}The client found {{ count | counted(*anomaly_nouns[kind]) }} in
   {{ channels | length | counted('channel') }}.{% endif %}

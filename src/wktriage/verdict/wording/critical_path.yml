@@ -3,17 +3,19 @@
 
 # detectors/critical_path.py
 OnPath: >-
-  {{ 'The slowest %s wait' | format(journeys[journey]) if measure == 'tail' else 'A %s waits' | format(journey) }}
+  {% if measure == 'tail' %}The slowest {{ journeys[journey] }} wait
+  {% elif measure == 'time' %}A {{ journey }} waits
+  {% else %}{{ journeys[journey] | capitalize }} wait{% endif %}
   {% if measure in ('time', 'tail') %}{{ now | show('s') }}
   {{ {'timer': 'for a timer', 'lock': 'for a lock', 'syscall': 'for a system call', 'queue': 'in a queue'}[kind] }}
-  {% elif 0.85 < now < 1.15 %}about once{% else %}{{ now | round(1) | show }} times{% endif %}
-  {{ 'for sequential steps' if measure == 'order' }}
+  {% elif measure == 'order' %}for sequential steps{% endif %}
   in {{ finding.frame | named }}
-  {%- if before is none %}: {{ finding.share | round(2) | show('share') }} of the time
-  {{- ', which is the maximum possible saving' if finding.proof }}.
+  {%- if measure in ('count', 'order') %}. The average number of these waits per message is {{ now | round(1) | show }}
+  {%- endif %}
+  {%- if before is none %}. This wait is {{ finding.share | round(2) | show('share') }} of the latency.
   {% elif not before %}. This wait is new.
-  {% else %}. In the reference, it was
-  {{ before | round(1) | show if measure in ('count', 'order') else before | show('s') }}.
+  {% else %}, compared with
+  {{ before | round(1) | show if measure in ('count', 'order') else before | show('s') }} in the reference run.
   {% endif %}
 
 # The headline, if no line is named.
@@ -25,11 +27,11 @@ path_network: >-
   {{ seconds[0] | show('s') }} to {{ seconds[1] | show('s') }}.
 path_gain: >-
   A {{ journey }} waits {{ 'less often' if measure in ('count', 'order') else 'less' }} in {{ function }}
-  than in the reference, and no function was found in which it waits more.
-path_same: No function was found in which a {{ compared | join(' or a ') }} waits more than in the reference.
+  than in the reference run. No increased wait was found.
+path_same: The traces show no function that delays a {{ compared | join(' or a ') }} more than in the reference run.
 path_no_wait: No timer, lock or queue accounts for a large share of the traced latency.
 path_how: >-
-  {% if measure == 'count' %}{{ now | round(1) | show }} waits instead of {{ before | round(1) | show }}
+  {% if measure == 'count' %}waits per message: {{ now | round(1) | show }} (was {{ before | round(1) | show }})
   {% elif measure == 'order' %}{{ 'more' if now > before else 'fewer' }} sequential steps
   {% else %}{{ kind }}{{ ', in slow messages' if measure == 'tail' }}{% endif %}
 path_machine: CPU, scheduler, disk and network
@@ -50,7 +52,7 @@ path_unrecognized: >-
   This WuKongIM version is not recognized: the traces show traffic, but not the gateway functions that handle a send.
   The critical path of sends was not analyzed.
 path_aligned: >-
-  The hosts' clocks were aligned, so a one-way network time can be off by {{ uncertainty | show('s') }}.
+  The hosts have different clocks, so one-way network times may be off by {{ uncertainty | show('s') }}.
   Round trips are not affected.
 path_mismatch: >-
   The critical paths cannot be compared:
@@ -58,16 +60,15 @@ path_mismatch: >-
   these traces cover {{ paths.now.files | length | counted('node') }}, but the reference has
   {{ paths.reference.files | length }}.
   {% elif paths.mismatch == 'messages' %}each set of traces needs at least {{ least }} messages.
-  {% elif paths.mismatch == 'links' %}far more messages could be followed across nodes in one set of traces than in the
-  other.
+  {% elif paths.mismatch == 'links' %}one set of traces links far fewer messages across nodes than the other.
   {% else %}these traces show {{ paths.now.rate | round | show }} sends a second, but the reference has
   {{ paths.reference.rate | round | show }}.{% endif %}
 path_too_few: The {{ journeys[journey] }} were not compared, because one set of traces has fewer than {{ least }}.
 path_uncounted: The numbers of steps were not compared, because too few messages in one set of traces could be followed.
 path_unknown: >-
   {% for journey, share in shares.items() %}{{ 'and' if not loop.first }}
-  {{ share | round(3) | show('share') }} of a {{ journey }}'s {{ 'time' if loop.first }} {% endfor %}
-  could not be followed.
+  {{ share | round(3) | show('share') }} of the {{ journey }} latency {% endfor %}
+  could not be attributed to a function.
 path_pooled: The traces are from different times, and were averaged. To compare two folders, pass one as --reference.
 path_partial: >-
   The traces explain only part of the measured latency, so waits are estimated from goroutine samples.
@@ -79,13 +80,14 @@ path_ends: >-
 
 # The next step.
 path_read_change: >-
-  Reverting the change at that line saves at most {{ gain | show('s') }} per affected message. A single comparison can
-  be wrong, so trace again without the change.
+  Reverting the change at that line saves at most {{ gain | show('s') }} per affected message. To confirm this result,
+  revert the change and record new traces.
 path_shorten: >-
-  A shorter wait saves at most {{ gain | show('s') }} per affected message, and may reduce throughput. To test it,
-  change the code, trace again, and pass the current traces as --reference.
+  A shorter wait saves at most {{ gain | show('s') }} per affected message, and may reduce throughput. To test this,
+  change the code, record new traces, and pass the current traces as --reference.
 path_profile: >-
-  If messages are too slow, trace again without background load. Also classify a CPU profile (/debug/pprof/profile).
+  If messages are too slow, record new traces without background load. Also classify a CPU profile
+  (/debug/pprof/profile).
 path_check_links: Measure the round-trip time between the nodes, for example with ping, while the load is running.
 path_update: Update wktriage. If the load uses the HTTP API, trace again while clients send through the gateway.
 path_trace_again: >-

@@ -15,7 +15,7 @@ miscount: >-
   {%- if miscount.node %} (all on {{ miscount.node }}){% endif %}
 miscount_in_window: >-
   {% include 'miscount' %},
-  {% if whole %}for the whole {{ seconds[1] }} s{% else %}from second {{ seconds[0] }} to {{ seconds[1] }}{% endif %}.
+  {% if whole %}throughout the run{% else %}from second {{ seconds[0] }} to {{ seconds[1] }}{% endif %}.
 
 unrouted_users: >-
   {{ outage.users | show }} of {{ outage.connected | show }} connected users had no presence route
@@ -35,19 +35,19 @@ missing_routes: >-
 words:
   delivery_steps:
     owed: expected by receivers
-    handed: handed to delivery
+    handed: passed to the delivery stage
     recipients: resolved as recipients
-    bound: bound to a session
+    bound: routed to a session
     written: sent to a client
     received: acknowledged by the receiver
   lost_at:
-    handed: acknowledged messages were never handed to delivery
+    handed: acknowledged messages never reached the delivery stage
     recipients: channels' members were not resolved as recipients
-    bound: resolved recipients were never bound to a session
-    written: deliveries were bound to a session, but never sent to the client
+    bound: deliveries were not routed to a client session
+    written: deliveries were routed to a session, but never sent to the client
     received: deliveries were sent but not acknowledged by the receiver
   repeated_at:
-    handed: acknowledged messages were handed to delivery twice
+    handed: acknowledged messages entered the delivery stage twice
     recipients: channels' members were resolved as recipients twice
-    bound: resolved recipients were bound to a session twice
-    written: deliveries were sent twice after they were bound to a session
+    bound: deliveries were routed to a client session twice
+    written: deliveries were routed once but sent to the client twice

@@ -167,7 +167,7 @@ def step_words(bundle: Bundle, nodes: Sequence[str], call_site: str, error: str)
     recorded = {node.name: node.handle for node in bundle.topology.nodes}
     handles = [recorded.get(node) for node in nodes]
     if any(handle and handle.kind == "process" for handle in handles):
-        return words | {"unpause": "kill -CONT PID", "start": "the command that started it before"}
+        return words | {"unpause": "kill -CONT PID", "start": "with its original command"}
     containers = [
         commands.name((handle and handle.name) or node, "CONTAINER")
         for node, handle in zip(nodes, handles, strict=True)
@@ -532,7 +532,7 @@ def unknowns(decision: Decision) -> list[Unknown]:
             continue
         name = state.evaluation.undecided[0]
         signal = signal_set.get(name) or next(iter(signal_set.per_node(name).values()), None)
-        why = clean((signal.why_unknown if signal else None) or "it is not recorded", 200)
+        why = clean((signal.why_unknown if signal else None) or "this value was not recorded", 200)
         what = state.cause.entry.title
         rows.append(_unknown(name, what, f"{why.rstrip('.')}."))
     # That there was no simulator is said only once.

@@ -14,7 +14,7 @@ Grew: >-
   'heap': 'holds %s of the live heap',
   }[finding.kind] | format(now | show(unit)) }}
   {%- if callee %}, in {{ callee.rpartition('/')[2].replace('[...]', '') }}{% endif %}.
-  {{ 'In the reference, it was %s.' | format(before | show(unit)) if before else 'This cost is new.' }}
+  {{ 'In the reference run, this cost was %s.' | format(before | show(unit)) if before else 'This cost is new.' }}
 
 # detectors/contention.py
 Contended: >-
@@ -35,7 +35,7 @@ Consumes: >-
   {%- elif with_callees %}, with the functions that it calls,{% endif %}
   {{ {
   'cpu': 'uses %s of the CPU time',
-  'allocated_bytes': 'allocates %s of the bytes',
+  'allocated_bytes': 'accounts for %s of the allocated bytes',
   'allocations': 'makes %s of the allocations',
   'heap': 'holds %s of the live heap',
   }[finding.kind] | format(finding.share | show('share')) }}
@@ -82,17 +82,16 @@ ManyGoroutines: >-
   {% if at_first is none %}Another dump would show whether they leak.
   {% else %}The first dump had {{ at_first | show }}.{% endif %}
 HeapGrows: >-
-  Memory {{ 'leaks' if large else 'may leak' }} in {{ finding.frame | named }}: the live heap grows by
-  {{ (60 * bytes_per_second) | show('bytes') }} a minute
-  {%- if finding.per_message %}, {{ finding.per_message | show('bytes') }} per message{% endif %}, and does not level
-  off.
+  {{ finding.frame | named }} {{ 'leaks' if large else 'may leak' }} memory. The live heap keeps growing by
+  {{ (60 * bytes_per_second) | show('bytes') }} per minute
+  {%- if finding.per_message %} ({{ finding.per_message | show('bytes') }} per message){% endif %}.
 
 # detectors/waits.py
 Waited: >-
   {% set who = 'Deliveries' if of_deliveries else 'Sends' %}
   {% set where = activities[activity].waiter ~ ' in ' ~ finding.frame | named %}
   {% if finding.per_message and latency and finding.per_message <= latency %}
-  {{ who }} wait {{ finding.per_message | show('s') }} of their {{ latency | show('s') }} {{ where }}.
+  {{ who }} take {{ latency | show('s') }} and wait {{ finding.per_message | show('s') }} {{ where }}.
   {% else %}
   {{ goroutines | goroutines }} waited {{ where }}.
   {% if finding.per_message and latency %}{{ who }} take {{ latency | show('s') }}.{% endif %}
@@ -105,7 +104,7 @@ WaitedInDumps: >-
   {%- else %}{{ 'grew' if counts[-1] > counts[0] else 'fell' }} from {{ counts[0] | show }} to {{ counts[-1] | show }}
   {%- endif %}{% endif %}.
 WorkersWait: >-
-  Work queues up while workers spend {{ finding.share | show('share') }} of their time waiting
+  A backlog builds up while workers spend {{ finding.share | show('share') }} of their time waiting
   {{ activities[activity].waiter }} in {{ finding.frame | named }}.
 Stuck: >-
   {{ goroutines | goroutines }} got stuck on a lock in {{ finding.frame | named }}. The lock holder was not found.
@@ -132,7 +131,7 @@ Gain: >-
 words:
   activities:
     lock: {waiter: for a lock, holder: waits for another lock}
-    sleep: {waiter: in a sleep, holder: sleeps}
+    sleep: {waiter: for a sleep call, holder: sleeps}
     full_channel: {waiter: on a full channel, holder: waits on a full channel}
     system_call: {waiter: for a system call, holder: is in a system call}
     runtime: {waiter: for Go's garbage collector or scheduler, holder: waits for Go's runtime}

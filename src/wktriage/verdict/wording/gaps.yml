@@ -2,9 +2,10 @@
 # What could not be checked (Jinja; diagnosis/decision/checks.py has the facts).
 
 Gap: >-
+  {% if gap.check == 'delivery_steps' and gap.why.names[2:] %}whether deliveries were lost or duplicated{% else %}
   {{ checks[gap.check] }}{% if gap.nodes %} on {{ gap.nodes | some }}{% endif %}
   {% for step in gap.why.names if gap.check == 'delivery_steps' -%}
-  {{ '' if loop.first else ' and ' if loop.last else ', ' }}{{ delivery_steps[step] }}{% endfor %}
+  {{ '' if loop.first else ' and ' if loop.last else ', ' }}{{ delivery_steps[step] }}{% endfor %}{% endif %}
 
 # The reason for each gap, keyed by Lack.code. The fields of the Lack are the template's variables.
 skipped: the evidence for this check is missing
@@ -32,7 +33,7 @@ ends_early: "{{ names[0] }} is damaged, or ends before the end of the measuremen
 not_exported: the server does not export {{ names | some }}
 unreadable_scrape: "{{ detail }}"
 no_late_scrape: there is no scrape from the second half of the window
-load_unknown: the channels' members and their online status are unknown
+load_unknown: the run did not record which channel members were online
 users_offline: not all users were connected
 mix_unknown: the number of messages that went to groups is not known exactly enough
 counts_too_coarse: the measurement is so short that over 5 % of the deliveries may be in flight, or a counter is missing
@@ -49,19 +50,19 @@ down_at_end: "{{ names | some }} did not respond at the end of the window"
 messages_overdue: >-
   {{ have | counted('message') }} took over {{ want | show('s') }} or had not arrived when the run ended
 unsteady: "the cluster already had {{ names | some }} before the fault"
-load_failing: it still had errors at the end
-load_stuck: its messages kept failing after the verifying client had recovered
+load_failing: it still had errors when the run ended
+load_stuck: the simulator's messages kept failing after the verifying client had recovered
 run_incomplete: the run was interrupted, or samples or a host were lost
 other_workload: the simulator did not run the requested workload
 not_profiled: no profiles were requested
 replayed: a replay has only the profiles that were recorded
 no_pprof: the nodes' /debug/pprof endpoint is not accessible
-heap_not_sampled: the tool that recorded this run does not sample the heap over time
+heap_not_sampled: this run has no series of heap profiles
 goroutines_not_sampled: the tool that recorded this run does not sample goroutines
 short_window: the measurement is shorter than {{ want | show }} s
 few_goroutine_samples: >-
   the goroutine samples cover only {{ have | round | show }} s of {{ want | round | show }} s
-few_heap_profiles: "{{ have }} of {{ want }} heap profiles can be used"
+few_heap_profiles: "{{ have }} of {{ want }} heap profiles are usable"
 few_logs: "{{ have }} of {{ want | show }} log files are present"
 other_program: "{{ names[0] }} has only functions of Go and of dependencies"
 
@@ -85,7 +86,7 @@ words:
     client: what the clients received
     steady_state: the effect of the fault
     load_recovery: whether the simulator recovered
-    sends: errors and latency of sends
+    sends: send errors and latency
     deliveries: deliveries
     delivery_steps: whether all deliveries were
     connections: lost connections and restarts

@@ -9,7 +9,7 @@ gate_criteria: >-
   ({% for name, code in run.ending.codes.items() %}{{ name }}={{ code }}{{ ' ' if not loop.last }}{% endfor %}).
   {% elif party == 'nobody' %}The gate's thresholds are met at {{ value('offered_rate') }} sends/s:
   {{ run.share_over_limit('hot') | percent }} of the hot sends took over {{ run.limit('hot') | show('s') }}, and
-  {{ run.share_over_limit('cold') | percent }} of the cold ones over {{ run.limit('cold') | show('s') }}.
+  {{ run.share_over_limit('cold') | percent }} of the cold sends took over {{ run.limit('cold') | show('s') }}.
   {% elif run.file_problems %}Some of the gate's files are missing or unreadable.
   {% else %}The available data shows no missed threshold.{% endif %}
 gate_limit: "{{ title }}{% if limit %} of {{ limit | show('s') }}{% endif %}"
@@ -31,15 +31,17 @@ gate_missed: >-
   {% else %}{{ row.title }}: {{ row.value }} (limit: {{ row.limit }}){% endif %}
 
 gate_fault: >-
-  {% if party == 'unknown' %}Unknown.
+  {% if party == 'unknown' %}The evidence does not show where the problem is.
   {% elif party == 'nobody' %}
-  {% elif not proven %}Probably the servers. No problem was found with the machine or the load generator.
-  {% elif full_host and party == 'servers' %}The servers: they need far more CPU than in the reference.
+  {% elif not proven %}The problem is probably in the servers. No problem was found with the machine or the load
+  generator.
+  {% elif full_host and party == 'servers' %}The servers need far more CPU than in the reference.
   {% elif cause in ('host_cpu', 'gate_starved') and not compared
   and (value('foreign_cpu_of_host') or 0) < (value('containers_cpu_of_host') or 1) %}
-  The machine, unless the servers need more CPU than before. To check, pass a successful gate run as --reference.
-  {% elif cause == 'gate_standstill' %}Probably the machine, because a whole process froze.
-  {% else %}The {{ gate_parties[party] }}.{% endif %}
+  The machine is too slow, unless the servers need more CPU than before. To check, pass a successful gate run as
+  --reference.
+  {% elif cause == 'gate_standstill' %}The problem is probably in the machine, because a whole process froze.
+  {% else %}The problem is in the {{ gate_parties[party] }}.{% endif %}
   {% for worker, crash, site in crashes %}{{ worker }} crashed{% if site %} in {{ site | clean(200) }}{% endif %}:
   "{{ crash.message | clean(200) }}" (logs/{{ worker }}.log:{{ crash.line }}). {% endfor %}
   {% if 'recv_errors' in missed and party in ('machine', 'load_generator') %}This does not explain the delivery errors
@@ -55,9 +57,8 @@ gate_disagreement: >-
   The gate reports "{{ outcome }}" after one breach, but over the whole
   measurement its limits are met.
   {% elif party == 'unknown' %}The gate reports "{{ outcome }}" ({{ run.result.reason }}).
-  {% elif outcome == 'insufficient_evidence' %}The gate reports "{{ outcome }}"
-  {{- ', because its run ended early' if run.ending and run.ending.is_early }}. However, its files show
-  {{ 'the cause' if proven else 'what failed' }}.
+  {% elif outcome == 'insufficient_evidence' %}The gate itself only reports "{{ outcome }}"
+  {{- ', because its run ended early' if run.ending and run.ending.is_early }}.
   {% elif outcome == 'product_failure' and party != 'servers' %}The gate reports "{{ outcome }}" for any missed limit,
   but here the cause is in the {{ gate_parties[party] }}.
   {% elif outcome not in ('product_failure', 'rate_failed') %}The gate reports "{{ outcome }}"

@@ -26,7 +26,7 @@ scraped_headline: >-
 scraped_step: >-
   {% if slow_commits %}Check the disk with "iostat -x 1", and look for an I/O limit. A CPU-saturated host also slows
   down commits.
-  {% else %}Metrics alone show where time is spent, but not why or whether it is too slow.{% endif %}
+  {% else %}Metrics show where the time is spent, but not why.{% endif %}
   {% if times.since_start or not times.nodes %}To isolate the problem, save the full /metrics of each node before and
   after it occurs, and classify the files together.
   {% elif times.partial %}One scrape is incomplete, and may hide the problem. Also classify the more complete scrape
@@ -42,8 +42,8 @@ scraped_read: >-
   {%- if times.unused %}; not used: {{ times.unused | some }} (only the first and last readable scrape of a node's
   latest process are used){% endif %}
 scraped_stages: >-
-  On average:
-  {% for timer in timers %}{{ scraped_stage_names.get(timer.name, timer.name) | clean(120) }}
+  Mean latency of
+  {% for timer in timers %}{{ scraped_stage_names.get(timer.name, timer.name) | clean(120) }}:
   {% include 'scraped_timer' %}{{ '.' if loop.last else ';' }} {% endfor %}
 scraped_queues: >-
   {% for timer in waits %}{{ 'Work waited' if loop.first }} {% include 'scraped_timer' %} in the queue of

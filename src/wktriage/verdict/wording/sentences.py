@@ -26,7 +26,6 @@ PLURALS = {
     "does": "do",
     "runs": "run",
     "keeps": "keep",
-    "receives": "receive",
     "needs": "need",
     "stands": "stand",
     "works": "work",

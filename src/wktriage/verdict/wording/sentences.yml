@@ -13,7 +13,7 @@ undecided: >-
   {% if missing is defined %}Unknown: {{ missing | join('; ') or 'the cause' }}.{% endif %}
 open: >-
   {{ problem }}
-  {% if stage %}The slowest stage takes {{ seconds | show('s') }} ({{ stage }}).{% endif %}
+  {% if stage %}The slowest stage is "{{ stage }}" ({{ seconds | show('s') }}).{% endif %}
   The cause is unknown.
 best_lead: "{{ lead }} This may be the cause, but it is not confirmed."
 
@@ -50,7 +50,7 @@ symptom: >-
 whole_stage: >-
   Goroutine samples, which are less precise than metrics, attribute all of this time to one line. {{ finding }}
 stage: >-
-  This stage takes {{ seconds | show('s') }}: {{ stage }}
+  The stage "{{ stage }}" takes {{ seconds | show('s') }}
   {%- if by_node | length > 1 %}, longest on {{ slowest }} ({{ by_node[slowest] | show('s') }}){% endif %}.
 
 # Why it is not another category.

@@ -3,11 +3,11 @@
 
 # The impact on users, for each criterion of deliveries that can be missed.
 impact_delivery_delay: deliveries take {{ value | show('s') }}
-impact_deliveries_unacknowledged_ratio: "{{ value | show('share') }} of deliveries not acknowledged"
+impact_deliveries_unacknowledged_ratio: "{{ value | show('share') }} of deliveries were not acknowledged"
 impact_deliveries_per_message: only {{ value | show('ratio') }} deliveries per message
 impact_users_without_route_ratio: "{{ value | show('share') }} of the connected users got no deliveries"
 impact_miscount: >-
-  {{ share | percent }} of the deliveries
+  {{ share | percent }} of deliveries
   {{ {'lost': 'were lost', 'repeated': 'were duplicated', 'received': 'were not acknowledged'}[kind] }}
 impact_heap_leak: memory keeps growing
 impact_goroutine_leak: the goroutine count keeps growing
@@ -20,9 +20,9 @@ problem_start: >-
 
 next_change: >-
   {% if kind == 'recur' %}Repeat the run
-  {% elif kind == 'isolate' %}Find out which traffic is the cause. Run {{ after }}
+  {% elif kind == 'isolate' %}To find out which traffic is the cause, run {{ after }}
   {% elif before == after %}{{ variable }}
-  {% elif after == 'not set' %}Remove the setting {{ variable }} (now {{ before }})
+  {% elif after == 'not set' %}Remove the setting {{ variable }} (currently {{ before }})
   {% else %}Change {{ variable }} {% if kind != 'state' %}from {{ before }}{% endif %} to {{ after }}{% endif %}
 
 # `options` are pairs of a variable and its value; `left_out` are settings of the run that the command lacks.
@@ -42,7 +42,8 @@ command_note: >-
 expected_next: "in the next run: {{ condition }}"
 code_change: "change needed: {{ code_change_needed }}. {{ reason }}"
 unknown_count: "{{ count | counted('open question') }}, listed in the report"
-metrics_not_exported: "{% if names %}This server does not export {{ names | join(', ') }}.{% endif %}"
+metrics_not_exported: >-
+  {% if names %}The server does not export the metric{{ 's' if names[1:] }} {{ names | join(', ') }}.{% endif %}
 left_on_hosts: >-
   {% for host in hosts[:2] %}
   {{ host.get('host') | clean(60) }} still has {{ 'a copy of' if host.get('fetched') }}

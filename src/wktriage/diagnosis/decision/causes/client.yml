@@ -9,7 +9,7 @@ causes:
     when: seen(workers_lost != 'none')
     category: {any: client_bottleneck}
     message:
-      - "The load generator lost a worker: {{ workers_lost }}."
+      - "A load generator worker stopped during the run: {{ workers_lost }}."
       - "Its messages and latencies are missing, so this run cannot show a server problem."
     incidents: [lost-worker]
     hypothesis: keep_workers
@@ -38,8 +38,8 @@ causes:
     category: {capacity: client_bottleneck}
     message:
       - >-
-        The load uses too few channels: only {{ in_flight_limit | counted('message') }} can be in flight, too few for
-        {{ offered_rate }}.
+        The load uses too few channels: only {{ in_flight_limit | counted('message') }} can be in flight, which cannot
+        reach a rate of {{ offered_rate }}.
       - "A send takes {{ send_server_latency_mean }} in the servers."
     incidents: [one-sender]
     hypothesis: more_senders
@@ -52,7 +52,7 @@ causes:
     category: {capacity: client_bottleneck}
     message:
       - >-
-        The simulator's concurrency allows only {{ in_flight_limit | counted('message') }} in flight, too few for
+        The simulator sends only {{ in_flight_limit | counted('message') }} at a time, so it cannot reach
         {{ offered_rate }}.
       - "A send takes {{ send_server_latency_mean }} in the servers."
     incidents: [c02, one-in-flight]

@@ -22,7 +22,7 @@ causes:
     when: disk_full_logged > 0 or disk_free_ratio <= 0.01
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "The disk of {{ nodes }} is full{{ at }}: the store refuses writes."
+      - "The disk is full on {{ nodes }}{{ at }}, so writes fail."
       - "{{ disk_free_ratio }} of the space is free."
     incidents: [full1]
     hypothesis: disk_space
@@ -34,7 +34,7 @@ causes:
     when: read_only_logged > 0
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "The disk of {{ nodes }} became read-only{{ at }}: the store refuses writes."
+      - "The disk became read-only on {{ nodes }}{{ at }}, so writes fail."
     incidents: [read-only]
     hypothesis: data_device
 

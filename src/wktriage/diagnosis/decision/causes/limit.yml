@@ -12,7 +12,8 @@ causes:
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     everywhere: {category: local_capacity, component: host}
     message:
-      - "GOMAXPROCS of {{ nodes }} is {{ node_processors }}, {{ node_processors_per_cpu }} times the CPU quota."
+      - >-
+        GOMAXPROCS is {{ node_processors }} on {{ nodes }}, which is {{ node_processors_per_cpu }} times the CPU quota.
       - "All of these threads stop together when the quota is used up."
     incidents: [g02]
     hypothesis: go_processors
@@ -26,7 +27,7 @@ causes:
     when: node_gc_headroom <= 0.1
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "Garbage collection takes {{ node_gc_cpu_share }} of the CPU of {{ nodes }}."
+      - "Garbage collection takes {{ node_gc_cpu_share }} of the CPU time on {{ nodes }}."
       - "A new collection starts after only {{ node_gc_headroom }} of the heap has been allocated."
     incidents: [g01]
     hypothesis: collector_pacing
@@ -68,8 +69,8 @@ causes:
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
       - >-
-        The nodes refused to load {{ activation_rejected | counted('channel') }}: the limit on loaded channels is
-        reached.
+        The nodes refused to load {{ activation_rejected | counted('channel') }} because they reached their channel
+        limit.
     incidents: [channel-limit]
     hypothesis: more_channels
 
@@ -107,7 +108,7 @@ causes:
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
       - >-
-        The disk of {{ nodes }} stopped responding: {{ storage_errors | counted('commit') }} timed out, although it has
-        free space.
+        The disk stopped responding on {{ nodes }}: {{ storage_errors | counted('commit') }} timed out. The disk is not
+        full.
     incidents: [stuck1, attached-disk]
     hypothesis: data_device

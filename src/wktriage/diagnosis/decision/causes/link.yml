@@ -56,7 +56,7 @@ causes:
     message:
       - if: any_node(sends_missing_vs_peers >= 0.5)
         say: >-
-          {{ nodes }} {{ keeps }} {{ its }} client connections but {{ receives }} few of the messages sent over them.
+          Clients stay connected to {{ nodes }}, but few of their messages reach {{ it }}.
       - >-
         Packets between the clients and {{ nodes }} are lost: {{ sim_tcp_retransmit_ratio }} of the simulator's TCP
         segments were retransmitted.
@@ -94,8 +94,8 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: server_hot_path}
     message:
       - >-
-        {{ nodes }} refused {{ append_errors_backpressured | counted('append') }} with a backpressure error, although an
-        append waits only {{ append_pool_wait_mean }} for a worker. Some channels are stuck.
+        Some channels are stuck. {{ nodes }} rejected {{ append_errors_backpressured | counted('append') }} with a
+        backpressure error, although the wait for a worker is only {{ append_pool_wait_mean }}.
     incidents: [severed2]
     hypothesis: stuck_channels
 

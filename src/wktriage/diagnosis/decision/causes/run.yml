@@ -19,7 +19,7 @@ causes:
     when: ended_by == 'lost_hosts'
     category: {any: insufficient_evidence}
     message:
-      - "The run lost its hosts before it ended: another run took them over, or they lost contact with the controller."
+      - "The run ended early, because another run took over its hosts or the connection to them was lost."
     incidents: [lost-hosts]
     hypothesis: repeat_run
 
@@ -90,7 +90,7 @@ causes:
     when: collector_window_valid == false and sim_ever_running == true
     category: {any: insufficient_evidence}
     message:
-      - "Evidence from the measured window is missing: the collector reports gaps."
+      - "The measurement is incomplete, because some samples were not collected."
     incidents: [collector-frozen]
     hypothesis: repeat_run
 
@@ -104,7 +104,7 @@ causes:
     nodes: [node_start_failed == true or node_panics > 0 or node_absent == true, node_never_up == true]
     category: {any: history_sensitive}
     message:
-      - "The run fails on existing data and passes on a clean stack."
+      - "The run fails with the existing data, but passes with empty data."
     incidents: [lostmaj, lostmaj2]
     hypothesis: accumulated_data
 
@@ -167,7 +167,7 @@ causes:
     when: workload_mismatch > 0
     category: {any: baseline_health}
     message:
-      - "The simulator's workload differs from the requested one ({{ workload_mismatch | counted('setting') }})."
+      - "The simulator's workload differs from the requested one in {{ workload_mismatch | counted('setting') }}."
     incidents: [workload-differs]
     hypothesis: fix_workload
 
@@ -183,7 +183,7 @@ causes:
     message:
       - if: offered_rate < 0.1
         say: >-
-          The simulator was asked to send only {{ offered_rate }}, which is too low to analyze.
+          The simulator was set to a message rate of {{ offered_rate }}, which is too low to analyze.
       - {if: not seen(offered_rate < 0.1), say: "The simulator ran for {{ window_seconds }} and sent no message."}
     incidents: [tiny-rate]
     hypothesis: raise_rate

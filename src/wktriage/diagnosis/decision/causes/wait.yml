@@ -67,7 +67,7 @@ causes:
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
       - >-
-        Nodes wait {{ storage_collect_mean }} before they write a batch of commits. Writing it takes
+        Nodes wait {{ storage_collect_mean }} before they write a batch of commits. The write itself takes
         {{ storage_commit_mean }}.
     incidents: [commitwin]
     hypothesis: flush_window
@@ -92,7 +92,7 @@ causes:
     nodes: [storage_commit_vs_peers >= 3]
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
-      - "The disk of {{ nodes }} is slow: a commit takes {{ storage_commit_mean }}."
+      - "Disk writes are slow on {{ nodes }}: a commit takes {{ storage_commit_mean }}."
       - if: storage_device_share >= 0.5
         say: "The disk itself accounts for {{ storage_device_share }} of the commit latency."
       - if: storage_device_share < 0.5
@@ -161,8 +161,8 @@ causes:
     category: {failed_sends: client_bottleneck, capacity: client_bottleneck}
     message:
       - >-
-        {{ cycle_share_outside_servers }} of the message latency is spent outside the servers, which take only
-        {{ send_server_latency_mean }} for a send.
+        {{ cycle_share_outside_servers }} of the message latency is spent outside the servers. The servers handle a
+        send in only {{ send_server_latency_mean }}.
       - "The slowest worker is {{ slowest_worker }}, with {{ slowest_worker_latency_mean }}."
     incidents: [s20261225-01]
     hypothesis: client_network
@@ -248,8 +248,8 @@ causes:
     category: {capacity: server_hot_path}
     message:
       - >-
-        Messages queue for their channel, which appends one batch at a time: each channel has
-        {{ sends_in_servers_per_channel | counted('message') }} in the servers.
+        Messages queue up because a channel appends only one batch at a time. On average, each channel has
+        {{ sends_in_servers_per_channel | counted('message') }} in progress.
       - "The append itself takes {{ append_mean }} of a send's {{ send_server_latency_mean }}."
     incidents: [hot-channel]
     hypothesis: spread_channels
