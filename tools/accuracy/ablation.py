@@ -210,15 +210,20 @@ def _read_again(
         return evaluate(cause, signal_set)
 
     with (
-        mock.patch.object(signals, "compute", lambda _: measured),
-        mock.patch.object(detectors, "find", lambda *_: findings),
-        mock.patch.object(comparison, "with_references", lambda *_: (None, None)),
-        mock.patch.object(summary, "paths_with_reference", lambda *_: reading.paths),
-        mock.patch(f"{read.__module__}.advise", lambda *_: reading.advice),
-        mock.patch.object(inputs, "read_inputs", lambda *_, **__: reading.run),
+        mock.patch.object(signals, "compute", _always(measured)),
+        mock.patch.object(detectors, "find", _always(findings)),
+        mock.patch.object(comparison, "with_references", _always((None, None))),
+        mock.patch.object(summary, "paths_with_reference", _always(reading.paths)),
+        mock.patch(f"{read.__module__}.advise", _always(reading.advice)),
+        mock.patch.object(inputs, "read_inputs", _always(reading.run)),
         mock.patch.object(Cause, "state", state),
     ):
         return read(reading.decision.bundle).decision
+
+
+def _always(result: object) -> Callable[..., object]:
+    """Return a stub, which is much faster to create than a mock."""
+    return lambda *_, **__: result
 
 
 def _measured_again(bundle: Bundle) -> SignalSet:

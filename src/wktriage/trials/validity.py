@@ -34,7 +34,6 @@ _CRASHES = (
     "node_restarted",
     "node_exited",
     "node_exited_after",
-    "node_killed",
     "node_oom_killed",
 )
 _FAILING = ("send_path", "cold_start", "online_churn")

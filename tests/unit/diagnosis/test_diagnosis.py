@@ -175,7 +175,7 @@ def test_category_cause_and_nodes(
 NO_SIMULATOR = {"sim_ever_running": None}
 AWAY = {"node_unreachable": True, "node_unreachable_seconds": 12}
 NOT_RUNNING = {"sim_ever_running": False, "nodes_expected": 3}
-CONNECTED = {"status_unreadable_rows": 1, "connections_after": 40, "active_channels": 9}
+CONNECTED = {"status_unreadable_rows": 1, "connections_after": 40}
 BLAMED = {"peers_reporting_failures": 2, "peer_reported_failure_share": 1.0}
 GOOD_LINK = {"node_tcp_retransmit_ratio": 0, "push_rpc_latency_to_vs_others": 1}
 GOOD_LINK |= dict.fromkeys(("peer_connects", "push_errors", "push_errors_to"), 0)
@@ -190,7 +190,6 @@ QUOTA = {"node_cpu_limit_cores": 0.5}
     [
         ("never_ran", NOT_RUNNING | CONNECTED, {}, "status_unreadable_rows", 0, 1),
         ("never_ran", NOT_RUNNING | CONNECTED, {}, "connections_after", 0, 40),
-        ("never_ran", NOT_RUNNING | CONNECTED, {}, "active_channels", 0, 9),
         ("exited", {}, {"node_host_silent": True}, "peers_reporting_failures", 1, 0),
         ("silent", NO_SIMULATOR | FULL, AWAY, "node_unreachable_ratio", 0.3, 0.2),
         ("silent", NO_SIMULATOR, AWAY, "node_unreachable_ratio", 0.1, 0.05),

@@ -320,7 +320,6 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
         {"cpu": lambda n, s: 0.1 * s, "host": lambda s: [{"host": "h", "cpu_idle_ticks": 20 * s}]},
         {
             "host_cpu_busy": 0.9,
-            "containers_cpu_cores": 0.4,
             "foreign_cpu_cores": 1.4,
             "containers_cpu_of_host": 0.2,
             "disk_free_ratio": 0.3,

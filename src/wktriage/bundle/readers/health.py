@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
 
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.readers.jsonl import number, rows
-from wktriage.core.json_files import parse_object
 
 #: HTTP status of a replay for what was not recorded; real nodes never return it.
 NOT_RECORDED = 501
@@ -23,7 +21,6 @@ class Probe:
     ok: bool
     took: float | None
     error: str | None
-    body: str
 
 
 def read(bundle: EvidenceFiles) -> dict[str, list[Probe]]:
@@ -45,12 +42,6 @@ def read(bundle: EvidenceFiles) -> dict[str, list[Probe]]:
                 ok,
                 None if took is None else took / 1000,
                 error if isinstance(error, str) else None,
-                str(row.data.get("body") or ""),
             )
         )
     return by_node
-
-
-def summary(probe: Probe) -> dict[str, Any]:
-    """Return the goroutine summary in a probe's response, {} without one."""
-    return parse_object(probe.body) or {}

@@ -74,14 +74,8 @@ def _setting(
     name: str, kind: str, value: object, shipped: str | None, knob: knobs.Knob | None
 ) -> Setting:
     components, affects = (knob.components, knob.affects) if knob else ((), "")
-    return Setting(
-        clean(name, VALUE_CHARACTERS),
-        kind,
-        clean(value, VALUE_CHARACTERS),
-        shipped,
-        components,
-        affects,
-    )
+    name, text = clean(name, VALUE_CHARACTERS), clean(value, VALUE_CHARACTERS)
+    return Setting(name, kind, text, shipped, components, affects)
 
 
 def suspects(

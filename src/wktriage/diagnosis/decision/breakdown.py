@@ -179,18 +179,11 @@ def _account(signal_set: SignalSet, node: str | None) -> Account:
     if node is None and cycle is not None and servers is not None:
         client = max(0.0, cycle - servers)
     inside = [measured[s] for s in ("append_pool", "own_store", "followers")]
-    stages = {
-        "client": client,
-        "gateway": measured["gateway"],
-        "create": measured["create"],
-        "route": _remainder(servers, [measured["gateway"], measured["create"], append]),
-        "append_pool": measured["append_pool"],
-        "own_store": measured["own_store"],
-        "followers": measured["followers"],
-        "append_rest": _remainder(append, inside),
-    }
-    whole = servers if client is None else servers + client if servers is not None else None
-    return Account(node, whole, stages)
+    measured["client"] = client
+    measured["route"] = _remainder(servers, [measured["gateway"], measured["create"], append])
+    measured["append_rest"] = _remainder(append, inside)
+    whole = None if servers is None else servers + (client or 0.0)
+    return Account(node, whole, {stage: measured[stage] for stage in STAGES})
 
 
 def _remainder(whole: float | None, parts: Iterable[float | None]) -> float | None:

@@ -86,7 +86,6 @@ _KINDS = {
     "client_receive_p99": SLOW,
     "send_server_latency_p99": SLOW,
     "send_server_latency_mean": SLOW,
-    "worst_send_server_latency_p99": SLOW,
     "gate_failed_operations": FAILED_SENDS,
     "gate_drained": NOT_SENT,
     **dict.fromkeys((*LATENCY_CRITERIA, "gate_latency_breaches"), SLOW),

@@ -47,7 +47,6 @@ class MetricSource(Declared, frozen=True):
         behind: A histogram of the wait that precedes the measured time and is included in it.
         over: A gauge with the capacity by which the value is divided.
         plus: A signal that is added to the growth, for events that the family does not count.
-        summed: Whether to sum all series of a gauge.
         per_message: Whether to divide the growth by the sends that all nodes acknowledged.
         cluster: How to combine the values of the nodes.
     """
@@ -59,7 +58,6 @@ class MetricSource(Declared, frozen=True):
     behind: str = ""
     over: str = ""
     plus: str = ""
-    summed: bool = False
     per_message: bool = False
     cluster: Literal["sum", "max"] = "sum"
 

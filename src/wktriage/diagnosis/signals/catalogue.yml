@@ -573,7 +573,7 @@ signals:
     unit: "bool"
     scope: node
     meaning: >-
-      The process started again in the window, according to its start time, boot id, container or
+      The process started again in the window, according to its start time, container or
       log
     source: metrics/, health.jsonl, resources.jsonl, logs/
   - name: node_oom_killed
@@ -593,12 +593,6 @@ signals:
     unit: "bool"
     scope: node
     meaning: The container exited after the window, while evidence was still collected
-    source: events.jsonl, resources.jsonl
-  - name: node_killed
-    title: a node that was stopped or killed
-    unit: "bool"
-    scope: node
-    meaning: A die, kill or stop event of the container in the window, or it exited
     source: events.jsonl, resources.jsonl
   - name: nodes_unreachable
     title: nodes that did not answer
@@ -766,13 +760,6 @@ signals:
       family: wukongim_gateway_frame_handle_duration_seconds
       labels: {frame_type: SEND}
       behind: wukongim_gateway_async_send_dispatch_wait_duration_seconds
-  - name: worst_send_server_latency_p99
-    title: send latency in the servers in the worst 10 s (p99)
-    unit: "s"
-    scope: both
-    meaning: >-
-      Highest send_server_latency_p99 between two scrapes (needs metrics/series); cluster: max
-    source: metrics/series/
   - name: sends_slow_share
     title: share of the sends that took longer than 0.25 s inside the servers
     unit: "share"
@@ -920,18 +907,6 @@ signals:
       Channel activations rejected in the window because of the limit on loaded channels; cluster: sum
     source: metrics/
     from: {value: growth, family: wukongim_channelv2_activation_rejected_total, labels: {reason: max_channels}}
-  - name: active_channels
-    title: active channels
-    unit: "count"
-    scope: both
-    meaning: >-
-      Channels that the node leads at the end; cluster: sum
-    source: metrics/
-    from:
-      value: last
-      family: wukongim_channelv2_active_runtimes
-      labels: {role: leader}
-      summed: true
   - name: storage_commit_mean
     title: mean disk commit latency
     unit: "s"
@@ -1508,12 +1483,6 @@ signals:
     scope: cluster
     meaning: Mean share of CPU time that the hypervisor took from the host (worst host)
     source: host.jsonl
-  - name: containers_cpu_cores
-    title: CPU usage of the nodes and the simulator
-    unit: "cores"
-    scope: cluster
-    meaning: Mean CPU usage of all nodes and the simulator together
-    source: resources.jsonl, docker-stats.jsonl
   - name: containers_cpu_of_host
     title: share of the host's CPU used by the nodes and the simulator
     unit: "share"
@@ -1636,12 +1605,6 @@ signals:
       The run started with existing data, as measured before the start (plain bundles: according to
       its mode)
     source: fingerprint.json, env.txt
-  - name: data_bytes_at_start
-    title: data on disk before the start
-    unit: "bytes"
-    scope: cluster
-    meaning: Bytes in the data directories before the start
-    source: fingerprint.json
   - name: clean_twin_passed
     title: a successful run with clean data
     unit: "bool"

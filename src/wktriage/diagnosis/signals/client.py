@@ -89,7 +89,7 @@ def _slowest(ctx: Context) -> Found:
     known = {name: seen for name, seen in means.items() if seen.value is not None}
     if len(known) < 2:
         return Seen(None)
-    name = max(known, key=lambda each: float(known[each].value or 0))
+    name = max(known, key=lambda each: known[each].amount)
     return {
         "slowest_worker": Seen(_named(ctx, name), known[name].cites),
         "slowest_worker_latency_mean": known[name],

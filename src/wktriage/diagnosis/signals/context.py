@@ -13,7 +13,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property, partial
-from math import ceil
+from math import ceil, isfinite
 from typing import Any, NamedTuple, TypeVar
 
 from wktriage.bundle import logs
@@ -46,6 +46,11 @@ class Seen(NamedTuple):
     since: float | None = None
     not_before: float | None = None
     fact: object = None
+
+    @property
+    def amount(self) -> float:
+        """The value of a numeric signal, or 0 if it is unknown."""
+        return float(self.value or 0)
 
 
 Found = Seen | str | Mapping[str, Seen | str]
@@ -120,8 +125,8 @@ def of_known(ctx: Context, name: str, how: str) -> Seen | str:
     known = [ctx.seen(name, s.node) for s in signals if s.value is not None]
     if not known:
         return next((s.why_unknown for s in signals if s.why_unknown), MISSING)
-    known.sort(key=lambda seen: -float(seen.value or 0))
-    numbers = [float(seen.value or 0) for seen in known]
+    known.sort(key=lambda seen: -seen.amount)
+    numbers = [seen.amount for seen in known]
     if how == "min":
         return Seen(numbers[-1], known[-1].cites)
     cites = [c for seen in known for c in seen.cites[:2]]
@@ -178,44 +183,39 @@ class Context:
         """Probes by node."""
         return health.read(self.bundle)
 
+    def usage_of(self, entity: str) -> list[UsageSample]:
+        """Return all resource samples of a node or a load generator, also outside the window."""
+        return self.usage[entity].samples if entity in self.usage else []
+
     def events(self, node: str) -> list[jsonl.Row]:
         """Return the events of a node's container in the window (or the recording)."""
         rows = usage.events(self.bundle, self.nodes).get(node, [])
         return [row for row in rows if within(self.span, row.time)]
 
-    @cached_property
-    def log_starts(self) -> dict[str, list[tuple[float, str, int]]]:
-        """(time, file, line) of the nodes' start-up messages, in UTC."""
-        starts = {}
-        for node in self.nodes:
-            offset = self._utc_offsets.get(node, 0.0)
-            starts[node] = [(t - offset, f, n) for t, f, n in self._raw_starts[node]]
-        return starts
+    def log_starts(self, node: str) -> list[tuple[float, str, int]]:
+        """Return the time (epoch seconds), file and line of a node's start-up messages."""
+        offset = self._utc_offset(node)
+        return [(time - offset, file, line) for time, file, line in self._local_starts[node]]
 
     @cached_property
-    def _raw_starts(self) -> dict[str, list[tuple[float, str, int]]]:
+    def _local_starts(self) -> dict[str, list[tuple[float, str, int]]]:
         return {node: logs.starts(self.bundle, node) for node in self.nodes}
 
-    @cached_property
-    def _utc_offsets(self) -> dict[str, float]:
-        """How many seconds each node's log times are ahead of UTC.
+    def _utc_offset(self, node: str) -> float:
+        """Return how many seconds a node's log times are ahead of UTC, or 0 if that is unknown.
 
         This compares the start-up message in the log with the start of the process. The difference
         is rounded to 15 minutes, as time zones are, which removes the time for starting up.
         """
-        offsets: dict[str, float] = {}
-        for node in self.nodes:
-            begun = self.metrics.start_times(node)
-            written = [t for t, _, _ in self._raw_starts[node]]
-            if begun and written:
-                offset = round((written[-1] - begun[-1]) / 900.0) * 900.0
-                if offset and abs(offset) <= 14 * 3600:
-                    offsets[node] = offset
-        return offsets
+        logged = self._local_starts.get(node)
+        if not logged or not (started := self.metrics.start_times(node)):
+            return 0.0
+        offset = round((logged[-1][0] - started[-1]) / 900.0) * 900.0
+        return offset if abs(offset) <= 14 * 3600 else 0.0
 
     def _scan_logs(self) -> dict[str, logs.NodeLogs]:
         return {
-            name: logs.scan(self.bundle, name, self.window, self._utc_offsets.get(name, 0.0))
+            name: logs.scan(self.bundle, name, self.window, self._utc_offset(name))
             for name in (*self.nodes, usage.SIM)
         }
 
@@ -232,6 +232,12 @@ class Context:
     def asked(self, field: str, key: str = "") -> Any:
         """Return a workload value as reported by the simulator, else as requested (``key``)."""
         return self.config.get(field, self.bundle.workload.get(key or field))
+
+    @property
+    def channels(self) -> float:
+        """The number of person and group channels in the workload, or 0 if it is unknown."""
+        counts = map(self.asked, ("person_channels", "group_channels"))
+        return exact_sum(jsonl.number(count) or 0.0 for count in counts)
 
     @cached_property
     def span(self) -> tuple[float, float] | None:
@@ -354,6 +360,12 @@ class Context:
         return [self.bundle.cite(file, line=line) for line in ends]
 
 
+def highest(readings: Iterable[Seen]) -> Seen:
+    """Return the first reading with the highest known value. It is unknown if all values are."""
+    known = (reading for reading in readings if reading.value is not None)
+    return max(known, key=lambda reading: reading.amount, default=Seen(None))
+
+
 def pointed(document: object, pointer: str) -> Any:
     """Return the value at a JSON pointer (objects only), None if there is none."""
     for token in pointer.strip("/").split("/"):
@@ -369,7 +381,7 @@ def within(span: tuple[float, float] | None, time: float | None) -> bool:
 def tidy(value: Value) -> Value:
     """Round floats to six significant digits, and convert whole ones to integers."""
     if isinstance(value, float):
-        if value != value or value in (float("inf"), float("-inf")):
+        if not isfinite(value):
             return None
         rounded = float(f"{value:.6g}")
         return int(rounded) if rounded == int(rounded) and abs(rounded) < 1e15 else rounded

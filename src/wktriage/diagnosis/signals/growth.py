@@ -11,18 +11,8 @@ from wktriage.bundle.profiles import Source
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Scrape
+from wktriage.diagnosis.signals import metrics
 from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes
-from wktriage.diagnosis.signals.metrics import (
-    ACTIVE,
-    CPU,
-    DISK,
-    GOROUTINES,
-    HEAP,
-    MOST_FILES,
-    OPEN_FILES,
-    QUEUES,
-    SENDACKS,
-)
 from wktriage.diagnosis.signals.trend import Points, Trend
 from wktriage.profiles import consumers
 from wktriage.profiles.stacks import Profile, difference
@@ -47,17 +37,17 @@ class Quantity(NamedTuple):
     by_load: bool = True
 
 
-MEMORY = Quantity("node_heap_growth", "bytes", HEAP)
-FILES = Quantity("node_descriptors_growth", "count", OPEN_FILES)
-DATA = Quantity("node_data_growth", "bytes", DISK, by_load=False)
-COST = Quantity("node_cost_growth", "s", CPU, by_load=False)
+MEMORY = Quantity("node_heap_growth", "bytes", metrics.HEAP)
+FILES = Quantity("node_descriptors_growth", "count", metrics.OPEN_FILES)
+DATA = Quantity("node_data_growth", "bytes", metrics.DISK, by_load=False)
+COST = Quantity("node_cost_growth", "s", metrics.CPU, by_load=False)
 GAUGES = (
     *(MEMORY, FILES, DATA),
-    Quantity("node_goroutines_growth", "count", GOROUTINES),
-    Quantity("node_queue_growth", "count", QUEUES),
+    Quantity("node_goroutines_growth", "count", metrics.GOROUTINES),
+    Quantity("node_queue_growth", "count", metrics.QUEUES),
 )
 QUANTITIES = (*GAUGES, COST)
-LOAD = (Quantity("", "count", ACTIVE), Quantity("", "1/s", SENDACKS))
+LOAD = (Quantity("", "count", metrics.ACTIVE), Quantity("", "1/s", metrics.SENDACKS))
 
 
 class Forecast(NamedTuple):
@@ -79,7 +69,9 @@ def readings(before: Scrape, after: Scrape, seconds: float) -> dict[Quantity, fl
         for quantity in (*GAUGES, LOAD[0])
         if after.known(quantity.family)
     }
-    sends, cpu = (prom.increase(before, after, family) for family in (SENDACKS, CPU))
+    sends, cpu = (
+        prom.increase(before, after, family) for family in (metrics.SENDACKS, metrics.CPU)
+    )
     if sends and seconds > 0:
         found[LOAD[1]] = sends[0] / seconds
     if sends and cpu and sends[0] > 0:
@@ -137,7 +129,7 @@ def room(scrape: Scrape, memory: float | None, disks: object) -> dict[Quantity, 
 
     ``memory`` is the free memory in bytes, ``disks`` that field of a row of host.jsonl.
     """
-    most, used = scrape.first(MOST_FILES), scrape.first(OPEN_FILES)
+    most, used = scrape.first(metrics.MOST_FILES), scrape.first(metrics.OPEN_FILES)
     listed = [disk for disk in disks if isinstance(disk, dict)] if isinstance(disks, list) else []
     free = [size for disk in listed if (size := number(disk.get("free_bytes"))) is not None]
     files = most.value - used.value if most and used else None
@@ -174,14 +166,14 @@ def _goroutines_gain(ctx: Context, node: str) -> Found:
 )
 def _growth(ctx: Context, node: str) -> Found:
     history: dict[Quantity, list[tuple[float, float]]] = {}
-    steps = ctx.metrics.steps(node, SENDACKS)
+    steps = ctx.metrics.steps(node, metrics.SENDACKS)
     for start, end, before, after in steps:
         for quantity, value in readings(before, after, end - start).items():
             history.setdefault(quantity, []).append((end, value))
     if not steps or steps[-1][1] - steps[0][1] < SHORTEST_GROWTH_S:
         return {}
     last = steps[-1][3]
-    samples = ctx.usage[node].samples if node in ctx.usage else []
+    samples = ctx.usage_of(node)
     memory = [s.memory_limit - s.memory for s in samples[-9:] if s.memory_limit and s.memory]
     homes = {n.name: n.host for n in ctx.bundle.topology.nodes}
     disks = [host.rows[-1].data.get("disks") for host in ctx.hosts if host.name == homes.get(node)]

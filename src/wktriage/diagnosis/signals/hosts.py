@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from itertools import pairwise
-from typing import Any, NamedTuple
+from typing import Any
 
 from wktriage.bundle import layout
 from wktriage.bundle.host_evidence import SILENT_SINCE
@@ -21,13 +21,20 @@ from wktriage.diagnosis.signals.context import (
     Context,
     Found,
     Seen,
+    highest,
     of_nodes,
     of_run,
     pointed,
     ratio,
     within,
 )
-from wktriage.diagnosis.signals.metrics import MCACHE_IN_USE, MCACHE_SYS, MOST_FILES, OPEN_FILES
+from wktriage.diagnosis.signals.metrics import (
+    CPU,
+    MCACHE_IN_USE,
+    MCACHE_SYS,
+    MOST_FILES,
+    OPEN_FILES,
+)
 from wktriage.diagnosis.text import clean, join
 
 BUSY_CPU_SHARE = 0.8
@@ -42,8 +49,8 @@ NO_HOST = "host.jsonl has no valid sample in the window"
 NOT_COUNTED = "the collector could not read this value from the kernel"
 SHARED = "the process shares its network namespace with other processes of the stack"
 MCACHE_CHUNK = 16 << 10
-MCACHE_LEAST, MCACHE_MOST = 1088, 3000
-"""Limits for the size of an mcache, in bytes: its 136 pointers to spans, and a generous maximum."""
+MCACHE_SIZES = range(1088, 3001, 8)
+"""The possible sizes of an mcache, in bytes: from its 136 span pointers to a generous maximum."""
 
 FEW_SEGMENTS = 100
 """The minimum number of TCP segments for computing a retransmission ratio."""
@@ -64,12 +71,12 @@ def _of_each(name: str, *, cluster: str = "max", why: str = MISSING) -> Callable
     """
 
     def register(read: Reader) -> Reader:
-        def highest(ctx: Context) -> Found:
+        def of_simulator(ctx: Context) -> Found:
             found = [read(ctx, name) for name in ctx.senders]
-            known = [each for each in found if isinstance(each, Seen) and each.value is not None]
-            return max(known, key=lambda seen: float(seen.value or 0), default=found[0])
+            worst = highest(each for each in found if isinstance(each, Seen))
+            return found[0] if worst.value is None else worst
 
-        of_run(f"sim_{name}", why=why)(highest)
+        of_run(f"sim_{name}", why=why)(of_simulator)
         return of_nodes(f"node_{name}", cluster=cluster, why=why)(read)
 
     return register
@@ -77,9 +84,16 @@ def _of_each(name: str, *, cluster: str = "max", why: str = MISSING) -> Callable
 
 def _samples(ctx: Context, entity: str, *counters: str) -> list[UsageSample]:
     """Return a node's or the simulator's samples in the window that have all of the counters."""
-    samples = ctx.usage[entity].samples if entity in ctx.usage else []
-    inside = [s for s in samples if within(ctx.span, s.time)]
+    inside = [s for s in ctx.usage_of(entity) if within(ctx.span, s.time)]
     return [s for s in inside if all(counter in s.counters for counter in counters)]
+
+
+def _peak(
+    ctx: Context, entity: str, samples: list[UsageSample], value: Callable[[UsageSample], float]
+) -> Seen:
+    """Return the highest value in any of the samples, and cite that sample."""
+    top = max(samples, key=value, default=None)
+    return Seen(None) if top is None else Seen(value(top), ctx.cite_usage(entity, [top]))
 
 
 # -- CPU of nodes and simulator -------------------------------------------------------------------
@@ -102,25 +116,22 @@ def _cores(ctx: Context, entity: str) -> Found:
     mean = _mean(ctx, entity)
     if mean.value is not None or entity in ctx.senders or ctx.window is None:
         return mean
-    family = "process_cpu_seconds_total"
-    grown = ctx.metrics.increase(entity, family)
+    grown = ctx.metrics.increase(entity, CPU)
     if isinstance(grown, str):
         return NO_CPU
     cores = ratio(grown[0], ctx.metrics.seconds(entity))
-    return Seen(cores, ctx.metrics.cite_counter(entity, family, grown[1]))
+    return Seen(cores, ctx.metrics.cite_counter(entity, CPU, grown[1]))
 
 
 @of_nodes("node_cpu_max_cores", cluster="max", why=NO_CPU)
 def _most_cores(ctx: Context, node: str) -> Found:
-    inside = cpu_samples(ctx, node)
-    top = max(inside, key=lambda s: s.cpu_cores or 0.0, default=None)
-    return Seen(top.cpu_cores, ctx.cite_usage(node, [top])) if top else NO_CPU
+    return _peak(ctx, node, cpu_samples(ctx, node), lambda sample: sample.cpu_cores or 0.0)
 
 
 @of_nodes("node_cpu_limit_cores", why="this value was not recorded")
 def _limit(ctx: Context, entity: str) -> Seen:
     """Return the CPU quota in cores, or the host's number of cores if there is no quota."""
-    samples = ctx.usage[entity].samples if entity in ctx.usage else []
+    samples = ctx.usage_of(entity)
     if quota := [s for s in samples if s.cpu_limit]:
         return Seen(quota[-1].cpu_limit, ctx.cite_usage(entity, quota[-1:]))
     service = ctx.bundle.once("services", lambda: _services(ctx)).get(entity)
@@ -202,13 +213,6 @@ def _written(ctx: Context, node: str) -> Found:
     return Seen(written, [*ctx.cite_usage(node, inside), *ctx.cites("messages_sent")])
 
 
-@of_run("containers_cpu_cores", why=NO_CPU)
-def _stack(ctx: Context) -> Found:
-    means = [mean for e in (*ctx.nodes, *ctx.senders) if (mean := _mean(ctx, e)).value is not None]
-    total = exact_sum(float(mean.value or 0) for mean in means)
-    return Seen(total, [c for mean in means for c in mean.cites[:1]])
-
-
 # -- CPU of hosts ---------------------------------------------------------------------------------
 
 
@@ -232,7 +236,7 @@ def gomaxprocs(in_use: float, sys: float) -> int | None:
         return None
     fits = [
         size
-        for size in range(MCACHE_LEAST, MCACHE_MOST + 1, 8)
+        for size in MCACHE_SIZES
         if in_use % size == 0 and sys % (MCACHE_CHUNK // size * size) == 0
     ]
     return int(in_use) // fits[0] if len(fits) == 1 else None
@@ -268,23 +272,26 @@ def _ends(ctx: Context, host: HostSamples, field: str) -> list[Citation]:
 @of_run("host_cpu_busy", "host_cpu_steal", "busiest_host", why=NO_HOST)
 def _busy(ctx: Context) -> Found:
     """Return the CPU usage of the busiest host, with its name if there are several."""
-    found = {}
-    busy = [(share, h) for h in ctx.hosts if (share := h.busy()) is not None]
-    for share, host in sorted(busy, key=lambda entry: -entry[0])[:1]:
-        cites = _ends(ctx, host, "cpu_idle_ticks")
-        name = clean(host.name, NAME_MAX) if len(ctx.hosts) > 1 else None
-        found = {"host_cpu_busy": Seen(max(0.0, share), cites), "busiest_host": Seen(name, cites)}
-    ticks = "cpu_steal_ticks"
-    taken = [(share, h) for h in ctx.hosts if (share := h.share(ticks)) is not None]
-    for share, host in sorted(taken, key=lambda entry: -entry[0])[:1]:
-        found["host_cpu_steal"] = Seen(share, _ends(ctx, host, ticks))
-    return found
+    if (host := _busiest(ctx)) is None:
+        return {}
+    busy, cites = host.busy(), _ends(ctx, host, "cpu_idle_ticks")
+    is_named = busy is not None and len(ctx.hosts) > 1
+    steal = "cpu_steal_ticks"
+    return {
+        "host_cpu_busy": Seen(busy and max(0.0, busy), cites),
+        "busiest_host": Seen(clean(host.name, NAME_MAX) if is_named else None, cites),
+        "host_cpu_steal": highest(Seen(h.share(steal), _ends(ctx, h, steal)) for h in ctx.hosts),
+    }
+
+
+def _busiest(ctx: Context) -> HostSamples | None:
+    return max(ctx.hosts, key=lambda host: host.busy() or 0.0, default=None)
 
 
 @of_run("other_programs", why="the collector did not record the CPU usage of each program")
 def _other_programs(ctx: Context) -> Found:
     """Return the programs outside the stack with the highest CPU usage on the busiest host."""
-    busiest = max(ctx.hosts, key=lambda host: host.busy() or 0.0, default=None)
+    busiest = _busiest(ctx)
     snapshots = [
         (row, seconds)
         for row in (busiest.rows if busiest else [])
@@ -304,15 +311,6 @@ def _other_programs(ctx: Context) -> Found:
     return Seen(join(f"{n} ({cores[n]:.2g} cores)" for n in largest[:3]) or "none", cites)
 
 
-class _Load(NamedTuple):
-    """CPU usage of a host by the stack and by other programs, in cores; None is unknown."""
-
-    cpus: float | None
-    stack: float | None
-    background: float | None
-    cites: list[Citation]
-
-
 @of_run(
     "containers_cpu_of_host",
     "foreign_cpu_cores",
@@ -323,24 +321,18 @@ def _shares(ctx: Context) -> Found:
     """Return the highest share of any host's CPU that the stack uses, and that others use."""
     if not ctx.hosts:
         # The host was not sampled, but the nodes' metrics show how many CPUs it has.
-        share = ratio(ctx.number("containers_cpu_cores"), ctx.number("host_ncpu"))
-        cites = [*ctx.cites("containers_cpu_cores")[:4], *ctx.cites("host_ncpu")]
-        return {"containers_cpu_of_host": Seen(share, cites)}
-    loads = [_load(ctx, host) for host in ctx.hosts]
-    found = {}
-    for share, load in _highest([(ratio(load.stack, load.cpus), load) for load in loads]):
-        found["containers_cpu_of_host"] = Seen(share, load.cites)
-    # Any host with unknown usage might be the one with the highest.
-    if all(load.background is not None for load in loads):
-        for share, load in _highest([(ratio(load.background, load.cpus), load) for load in loads]):
-            found["foreign_cpu_cores"] = Seen(load.background, load.cites)
-            found["foreign_cpu_of_host"] = Seen(share, load.cites)
+        means = [_mean(ctx, entity) for entity in (*ctx.nodes, *ctx.senders)]
+        cites = [c for mean in means for c in mean.cites[:1]][:4]
+        share = (
+            ratio(exact_sum(m.amount for m in means), ctx.number("host_ncpu")) if cites else None
+        )
+        return {"containers_cpu_of_host": Seen(share, [*cites, *ctx.cites("host_ncpu")])}
+    hosts = [_shares_of_host(ctx, host) for host in ctx.hosts]
+    found = {"containers_cpu_of_host": highest(each["containers_cpu_of_host"] for each in hosts)}
+    # Any host with unknown usage might be the one with the most background load.
+    if all("foreign_cpu_of_host" in each for each in hosts):
+        return max(hosts, key=lambda each: each["foreign_cpu_of_host"].amount) | found
     return found
-
-
-def _highest(shares: list[tuple[float | None, _Load]]) -> list[tuple[float, _Load]]:
-    known = [(share, load) for share, load in shares if share is not None]
-    return sorted(known, key=lambda entry: -entry[0])[:1]
 
 
 def _hosts_of(ctx: Context) -> dict[str, str]:
@@ -351,22 +343,24 @@ def _hosts_of(ctx: Context) -> dict[str, str]:
     return {SIM: str(ctx.bundle.topology.sim.host), **hosts}
 
 
-def _load(ctx: Context, host: HostSamples) -> _Load:
+def _shares_of_host(ctx: Context, host: HostSamples) -> dict[str, Seen]:
+    """Return the signals of :func:`_shares` for one host, without unknown background load."""
     alone = len(ctx.hosts) == 1
     hosts = _hosts_of(ctx)
     entities = [e for e in (*ctx.nodes, *ctx.senders) if alone or hosts.get(e) == host.name]
     known = [mean for e in entities if (mean := _mean(ctx, e)).value is not None]
-    stack = exact_sum(float(m.value or 0) for m in known) if known or not entities else None
-    cpus, busy, background = next((n for n, _ in host.values("ncpu")), None), host.busy(), None
-    if alone:
-        cpus = ctx.number("host_ncpu")
-    if busy is not None and cpus and stack is not None and len(known) == len(entities):
-        taken = host.share("cpu_steal_ticks") or 0.0
-        collector = host.collector_cores() or 0.0
-        background = max(0.0, (busy - taken) * cpus - stack - collector)
+    stack = exact_sum(mean.amount for mean in known) if known or not entities else None
+    cpus = ctx.number("host_ncpu") if alone else next((n for n, _ in host.values("ncpu")), None)
     cites = [*_ends(ctx, host, "cpu_idle_ticks"), *(ctx.cites("host_ncpu") if alone else ())]
     cites += [c for mean in known for c in mean.cites[:1]]
-    return _Load(cpus, stack, background, cites)
+    found = {"containers_cpu_of_host": Seen(ratio(stack, cpus), cites)}
+    busy = host.busy()
+    if busy is not None and cpus and stack is not None and len(known) == len(entities):
+        stolen = host.share("cpu_steal_ticks") or 0.0
+        background = max(0.0, (busy - stolen) * cpus - stack - (host.collector_cores() or 0.0))
+        found["foreign_cpu_cores"] = Seen(background, cites)
+        found["foreign_cpu_of_host"] = Seen(background / cpus, cites)
+    return found
 
 
 @of_run("collector_cpu_ratio", why="the collector's CPU usage was not recorded")
@@ -529,14 +523,7 @@ def _descriptors_used(ctx: Context, entity: str) -> Found:
         if used is not None and allowed is not None and allowed.value > 0:
             cites = [ctx.metrics.cite(scrape, point) for point in (used, allowed)]
             readings.append(Seen(used.value / allowed.value, cites))
-    return max(readings, key=lambda reading: float(reading.value or 0))
-
-
-def _peak(
-    ctx: Context, entity: str, inside: list[UsageSample], of: Callable[[UsageSample], float]
-) -> Seen:
-    top = max(inside, key=of, default=None)
-    return Seen(None) if top is None else Seen(of(top), ctx.cite_usage(entity, [top]))
+    return highest(readings)
 
 
 def _shared_network(ctx: Context, entity: str) -> bool:

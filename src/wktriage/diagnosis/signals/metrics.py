@@ -7,8 +7,8 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache
-from typing import TYPE_CHECKING
 
+from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core import versions
@@ -16,9 +16,6 @@ from wktriage.core.durations import parse_duration
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals import families
 from wktriage.diagnosis.signals.catalogue import sources
-
-if TYPE_CHECKING:
-    from wktriage.bundle.bundle import Bundle
 
 P = "wukongim_"
 
@@ -293,23 +290,6 @@ class Metrics:
             result = result.without(prom.histogram(*ends, APPEND_STAGE, creations) or prom.EMPTY)
         return f"{ends[1].file}: {family} is damaged" if result is None else result
 
-    def histograms_by(self, node: str, family: str, label: str) -> dict[str, Histogram]:
-        """Return a histogram's observations in the window by the value of a label, if known."""
-        ends = self.ends(node, family)
-        if isinstance(ends, str):
-            return {}
-        before, after = (_split(scrape, family, label) for scrape in ends)
-        parts = {
-            value: prom.histogram(
-                None if ends[0] is None else before.get(value, Scrape("", {family: []})),
-                part,
-                family,
-                {},
-            )
-            for value, part in after.items()
-        }
-        return {value: part for value, part in parts.items() if part is not None}
-
     def increase(
         self, node: str, family: str, where: Where | None = None
     ) -> tuple[float, list[Point]] | str:
@@ -413,18 +393,9 @@ class Metrics:
         return self.cite_counter(node, family, [most, *total[:1]])
 
 
-def _split(scrape: Scrape | None, family: str, label: str) -> dict[str, Scrape]:
-    """Split a family by the value of a label, into a scrape for each."""
-    parts: dict[str, Scrape] = {}
-    for point in scrape.families.get(family, ()) if scrape is not None else ():
-        value = point.labels.get(label, "")
-        parts.setdefault(value, Scrape("", {family: []})).families[family].append(point)
-    return parts
-
-
 def _identity(scrape: Scrape) -> str | None:
     """Return the id of the node that answered a scrape, None if unknown."""
-    point = scrape.first(P + "gateway_connections_active")
+    point = scrape.first(ACTIVE)
     return point.labels.get("node_id") if point is not None else None
 
 

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from functools import partial
 from itertools import dropwhile, pairwise
-from typing import TypeVar
 
-from wktriage.bundle.readers import health
 from wktriage.bundle.readers.health import Probe
 from wktriage.bundle.readers.jsonl import Row
 from wktriage.bundle.readers.usage import Busy, UsageSample
@@ -26,8 +24,6 @@ from wktriage.diagnosis.signals.context import (
 )
 from wktriage.diagnosis.signals.hosts import cpu_samples
 from wktriage.diagnosis.signals.metrics import STARTED
-
-T = TypeVar("T", Probe, UsageSample)
 
 GONE_STATES = ("exited", "dead", "missing", "removing")
 
@@ -90,10 +86,10 @@ def _event(signs: Iterable[Seen], searched: Sequence[Citation]) -> Seen:
 # -- up and reachable -----------------------------------------------------------------------------
 
 
-def _probes(ctx: Context, node: str, kind: str = "healthz") -> list[Probe]:
-    """Return the probes of a kind (healthz, readyz, goroutines) in the window."""
+def _probes(ctx: Context, node: str) -> list[Probe]:
+    """Return the node's healthz probes in the window."""
     probes = ctx.health.get(node, [])
-    return [p for p in probes if p.kind == kind and within(ctx.window, p.time)]
+    return [p for p in probes if p.kind == "healthz" and within(ctx.window, p.time)]
 
 
 def _cite_probes(ctx: Context, probes: Iterable[Probe]) -> list[Citation]:
@@ -151,7 +147,7 @@ def _down_throughout(ctx: Context, node: str) -> Found:
 @of_nodes("node_absent", why="processes are not recorded")
 def _absent(ctx: Context, node: str) -> Found:
     """Return whether no process of this node was seen, although other processes were recorded."""
-    samples = ctx.usage[node].samples if node in ctx.usage else []
+    samples = ctx.usage_of(node)
     # Ignore samples without state and memory: the request failed.
     answered = [s for s in samples if s.state or s.memory is not None]
     seen = [s for s in answered if s.state not in (*GONE_STATES, "created")]
@@ -225,13 +221,10 @@ def _healthz(ctx: Context, node: str) -> Found:
 
 @of_nodes("node_paused", why=NO_STATES)
 def _paused(ctx: Context, node: str) -> Found:
-    events = [e for e in ctx.events(node) if e.data.get("action") == "pause"]
     states = _states(ctx, node)
     paused = [s for s in states if s.state == "paused"]
-    if events:
-        cites = [ctx.cite_row("events.jsonl", e, "/action") for e in events[:2]]
-        time = events[0].time
-        return Seen(True, [*cites, *ctx.cite_usage(node, paused[:1])], time, time)
+    if signs := _signs(ctx, ctx.events(node), "pause"):
+        return _event(signs[:2], ())
     if paused:
         return _state_seen(ctx, node, states, paused)
     return Seen(False, ctx.cite_usage(node, states[:1], "state"))
@@ -239,7 +232,7 @@ def _paused(ctx: Context, node: str) -> Found:
 
 def _states(ctx: Context, node: str) -> list[UsageSample]:
     """Return the samples in the window with the state of a node's container."""
-    samples = ctx.usage[node].samples if node in ctx.usage else []
+    samples = ctx.usage_of(node)
     if ctx.window is None:
         # Sampling begins before the nodes are started.
         started = dropwhile(lambda s: s.state in GONE_STATES and s.started_at is None, samples)
@@ -278,7 +271,7 @@ def _standstill(ctx: Context, node: str) -> Found:
 @of_nodes("node_frozen", why="no probe, container state or CPU sample of the node is recorded")
 def _frozen(ctx: Context, node: str) -> Found:
     paused, standstill = (ctx.seen(n, node) for n in ("node_paused", "node_standstill_ratio"))
-    idle = float(standstill.value or 0)
+    idle = standstill.amount
     signs = [paused] if paused.value else []
     if idle >= IDLE_SHARE and ctx.value("node_exited", node) is not True:
         signs.append(standstill)
@@ -304,12 +297,8 @@ def _stalls(ctx: Context, node: str) -> list[Probe]:
 # -- stopped --------------------------------------------------------------------------------------
 
 
-@of_nodes("node_exited", "node_killed", "node_oom_killed", why=NO_STATES)
+@of_nodes("node_exited", "node_oom_killed", why=NO_STATES)
 def _gone(ctx: Context, node: str) -> Found:
-    def events(*actions: str) -> list[Seen]:
-        chosen = [e for e in ctx.events(node) if e.data.get("action") in actions]
-        return [Seen(True, [_cite_event(ctx, e)], e.time, e.time) for e in chosen[:3]]
-
     states = _states(ctx, node)
     gone = [s for s in states if s.state in GONE_STATES]
     vanished = _vanished(ctx, node)
@@ -319,8 +308,7 @@ def _gone(ctx: Context, node: str) -> Found:
         *([] if vanished.value else vanished.cites),
         *ctx.cite_usage(node, states[:1], "state"),
     ]
-    samples = ctx.usage[node].samples if node in ctx.usage else []
-    recorded = [s for s in samples if s.oom_killed is not None]
+    recorded = [s for s in ctx.usage_of(node) if s.oom_killed is not None]
     # The flag describes the last exit. In the first sample, it refers to an exit before the run.
     before = {(s.started_at, s.oom_killed) for s in recorded[:1]}
     killed = [
@@ -330,32 +318,26 @@ def _gone(ctx: Context, node: str) -> Found:
         and (sample.state in GONE_STATES or (sample.started_at, True) not in before)
     ][:1]
     out_of_memory = [Seen(True, ctx.cite_usage(node, [s], "oom_killed"), s.time) for s in killed]
-    out_of_memory += _events_after_window(ctx, node, "oom")
+    out_of_memory += _signs(ctx, _events_after_window(ctx, node) + ctx.events(node), "oom")
     return {
-        "node_exited": _event(exits + events("die"), searched),
-        "node_killed": _event(exits + events("die", "kill", "stop", "oom"), searched),
-        "node_oom_killed": _event(
-            out_of_memory + events("oom"), ctx.cite_usage(node, recorded[:1])
-        ),
+        "node_exited": _event(exits + _signs(ctx, ctx.events(node), "die"), searched),
+        "node_oom_killed": _event(out_of_memory, ctx.cite_usage(node, recorded[:1])),
     }
 
 
 @of_nodes("node_exited_after", why=NO_STATES)
 def _exited_after(ctx: Context, node: str) -> Found:
     """Return whether a node died after the window, while profiles were still being taken."""
-    samples = ctx.usage[node].samples if node in ctx.usage else []
-    states = [s for s in samples if s.state is not None]
-    signs = _events_after_window(ctx, node, "die")
+    states = [s for s in ctx.usage_of(node) if s.state is not None]
+    signs = _signs(ctx, _events_after_window(ctx, node), "die")
     if states and states[-1].state in GONE_STATES and not ctx.value("node_exited", node):
         signs.append(Seen(True, ctx.cite_usage(node, states[-1:], "state"), states[-1].time))
     return _event(signs if ctx.window else [], ctx.cite_usage(node, states[-1:], "state"))
 
 
-def _events_after_window(ctx: Context, node: str, action: str) -> list[Seen]:
-    end = ctx.window[1] if ctx.window else float("inf")
+def _events_after_window(ctx: Context, node: str) -> list[Row]:
     rows = container_events(ctx.bundle, ctx.nodes).get(node, [])
-    chosen = [e for e in rows if e.data.get("action") == action and (e.time or 0.0) > end]
-    return [Seen(True, [_cite_event(ctx, e)], e.time, e.time) for e in chosen[:3]]
+    return [row for row in rows if ctx.window and (row.time or 0.0) > ctx.window[1]]
 
 
 @of_nodes("node_stopped_at_end", why=NO_STATES)
@@ -364,8 +346,12 @@ def _stopped_at_end(ctx: Context, node: str) -> Found:
     return Seen(any(s.state in GONE_STATES for s in last), ctx.cite_usage(node, last, "state"))
 
 
-def _cite_event(ctx: Context, event: Row) -> Citation:
-    return ctx.cite_row("events.jsonl", event, "/action")
+def _signs(ctx: Context, events: Iterable[Row], action: str) -> list[Seen]:
+    """Return a dated sign for each of the container events that has this action."""
+    chosen = (event for event in events if event.data.get("action") == action)
+    return [
+        Seen(True, [ctx.cite_row("events.jsonl", e, "/action")], e.time, e.time) for e in chosen
+    ]
 
 
 def _vanished(ctx: Context, node: str) -> Seen:
@@ -398,7 +384,7 @@ def _listed(ctx: Context) -> list[UsageSample]:
 
 @of_nodes("node_restarted", "node_restarts", why="the start time of the process was not recorded")
 def _restarted(ctx: Context, node: str) -> Found:
-    """Return whether a node started in the window, from scrapes, probes, its container and log."""
+    """Return whether a node started in the window, from its scrapes, container and log."""
     scraped = [
         Seen(True, [ctx.metrics.cite(scrape, point)], point.value, point.value)
         for scrape in ctx.metrics.scrapes(node, STARTED)
@@ -415,31 +401,23 @@ def _restarted(ctx: Context, node: str) -> Found:
     ]
     if len(ctx.metrics.start_times(node)) > 1 and not signs:
         signs = scraped[-1:]
-    all_boots = ctx.bundle.once("boots", lambda: {n: _boots(ctx, n) for n in ctx.nodes})
-    node_by_boot_id = {boots[0][1]: n for n, boots in all_boots.items() if boots}
-    # Ignore responses of another node at this node's address.
-    boots = [entry for entry in all_boots[node] if node_by_boot_id.get(entry[1], node) == node]
-    probed = _changes(ctx, boots, lambda probes: _cite_probes(ctx, probes))
-    samples = ctx.usage[node].samples if node in ctx.usage else []
-    starts = [(s, s.started_at, s.started_at) for s in samples if s.started_at]
-    sampled = _changes(ctx, starts, lambda some: ctx.cite_usage(node, some, "started_at"))
-    searched = [
-        *(c for seen in scraped[:1] for c in seen.cites),
-        *_cite_probes(ctx, [probe for probe, _, _ in boots[:1]]),
-        *ctx.cite_usage(node, [sample for sample, _, _ in starts[:1]], "started_at"),
-    ]
+    samples = [sample for sample in ctx.usage_of(node) if sample.started_at]
+    sampled = []
+    for old, new in pairwise(samples):
+        if old.started_at != new.started_at and within(ctx.window, new.time):
+            started = parse_time(new.started_at)
+            cites = ctx.cite_usage(node, [old, new], "started_at")
+            sampled.append(Seen(True, cites, started or new.time, started or old.time))
+    searched = [c for seen in scraped[:1] for c in seen.cites]
+    searched += ctx.cite_usage(node, samples[:1], "started_at")
     logged = []
-    for time, file, line in ctx.log_starts.get(node, []):
+    for time, file, line in ctx.log_starts(node):
         cites = [ctx.bundle.cite(file, line=line)]
         if start < time <= end:
             logged.append(Seen(True, cites, time, time))
         searched = searched or cites
-    events = [
-        Seen(True, [_cite_event(ctx, event)], event.time, event.time)
-        for event in ctx.events(node)
-        if event.data.get("action") == "start" and within(ctx.window, event.time)
-    ]
-    sources = (signs, probed, sampled, logged, events)
+    events = _signs(ctx, ctx.events(node), "start") if ctx.window else []
+    sources = (signs, sampled, logged, events)
     restarted = _event([sign for source in sources for sign in source], searched)
     # Each source can miss a start.
     most = max(map(_distinct, sources), key=len)
@@ -487,29 +465,3 @@ def _restarted_before(ctx: Context, node: str) -> Found:
     earlier = _cite_probes(ctx, answered[-1:]) or older[:1]
     signs = [Seen(True, [*recent.cites, *earlier], started, started)] if earlier else []
     return _event(signs, recent.cites)
-
-
-def _boots(ctx: Context, node: str) -> list[tuple[Probe, str, object]]:
-    """Return probes with the boot id and start time of the process that answered."""
-    answered = [p for p in ctx.health.get(node, []) if p.kind == "goroutines" and p.ok]
-    summaries = [(p, health.summary(p)) for p in answered]
-    return [
-        (p, str(s["boot_id"]), s.get("process_started_at"))
-        for p, s in summaries
-        if s.get("boot_id")
-    ]
-
-
-def _changes(
-    ctx: Context,
-    seen: Sequence[tuple[T, str, object]],
-    cite: Callable[[list[T]], list[Citation]],
-) -> list[Seen]:
-    """Return the times in the window at which another process started to answer."""
-    signs = []
-    for (before, old, _), (after, new, started) in pairwise(seen):
-        if old != new and within(ctx.window, after.time):
-            start = parse_time(started)
-            times = start or after.time, start or before.time
-            signs.append(Seen(True, cite([before, after]), *times))
-    return signs

@@ -151,25 +151,16 @@ def _answered_by_others(ctx: Context, node: str) -> Found:
     why="no other node pushed deliveries to this node, or scrapes are missing",
 )
 def _pushes_to(ctx: Context, node: str) -> Found:
-    pushes = ctx.bundle.once("pushes", lambda: _pushes(ctx))
-    target = ctx.bundle.metrics_key(node).removeprefix("node")
+    labels = {"target_node": ctx.bundle.metrics_key(node).removeprefix("node")}
     pooled = prom.EMPTY
     cites: list[Citation] = []
-    for peer, pushed in pushes.get(target, {}).items():
-        if peer != node and pushed.count:
-            pooled = pooled + pushed
-            if len(cites) < CITE_MAX:
-                cites += ctx.metrics.cite_histogram(peer, PUSH_TIME, {"target_node": target})
-    return Seen(pooled.mean, cites)
-
-
-def _pushes(ctx: Context) -> dict[str, dict[str, prom.Histogram]]:
-    """Return the pushes in the window by the id of their target, and by their sender."""
-    pushes: dict[str, dict[str, prom.Histogram]] = {}
     for peer in ctx.nodes:
-        for target, pushed in ctx.metrics.histograms_by(peer, PUSH_TIME, "target_node").items():
-            pushes.setdefault(target, {})[peer] = pushed
-    return pushes
+        pushed = ctx.metrics.histogram(peer, PUSH_TIME, labels)
+        if peer != node and not isinstance(pushed, str) and pushed.count:
+            pooled += pushed
+            if len(cites) < CITE_MAX:
+                cites += ctx.metrics.cite_histogram(peer, PUSH_TIME, labels)
+    return Seen(pooled.mean, cites)
 
 
 # -- connections of clients -----------------------------------------------------------------------
@@ -215,12 +206,12 @@ def _lost(ctx: Context, node: str) -> Found:
     opening = _at_start(ctx, node)
     if opening is None or not readings:
         return Seen(None)
-    before = float(opening.value or 0)
-    lowest = min((now for _, now in readings), key=lambda now: float(now.value or 0))
-    lost = max(0.0, before - float(lowest.value or 0))
+    before = opening.amount
+    lowest = min((now for _, now in readings), key=lambda now: now.amount)
+    lost = max(0.0, before - lowest.amount)
     cites, since, not_before = [*lowest.cites, *opening.cites], None, None
     if lost:
-        at = next(i for i, (_, now) in enumerate(readings) if float(now.value or 0) < before)
+        at = next(i for i, (_, now) in enumerate(readings) if now.amount < before)
         since, not_before = readings[at][0], readings[at - 1][0] if at else start
         logged = ctx.logs[node].matching("session_error")
         for template in [t for t in logged if t.first_in_window is not None][:1]:
@@ -249,7 +240,6 @@ def _sends_missing(ctx: Context) -> tuple[dict[str, float], list[Citation]]:
 
     Users and sends are distributed evenly over the nodes.
     """
-    channels = [number(ctx.asked(f"{kind}_channels")) or 0.0 for kind in ("person", "group")]
     answered: dict[str, float] = {}
     rates: dict[str, float] = {}
     cites: list[Citation] = []
@@ -262,7 +252,7 @@ def _sends_missing(ctx: Context) -> tuple[dict[str, float], list[Citation]]:
             answered[node], rates[node] = grown[0], grown[0] / float(users.value) / seconds
             cites += ctx.metrics.cite_counter(node, SENDACKS, grown[1])[:2]
     peers, answers = peer_values(rates), peer_values(answered)
-    evenly = len(ctx.nodes) % 2 == 1 and sum(channels) >= MIN_SENDERS_PER_NODE * len(ctx.nodes)
+    evenly = len(ctx.nodes) % 2 == 1 and ctx.channels >= MIN_SENDERS_PER_NODE * len(ctx.nodes)
     missing = {
         node: max(0.0, 1 - rates[node] / peer)
         for node, peer in peers.items()

@@ -129,16 +129,12 @@ def _gauge(source: MetricSource, ctx: Context, node: str) -> Found:
     if not readings:
         return f"no scrape of {node} has {source.family}"
     value, points, scrape = max(readings, key=lambda reading: reading[0])
-    cites = [ctx.metrics.cite(scrape, point) for point in points[:3]]
-    return Seen(value, cites or [ctx.bundle.cite(scrape.file)])
+    return Seen(value, [ctx.metrics.cite(scrape, point) for point in points])
 
 
 def _reading(scrape: Scrape, source: MetricSource) -> tuple[float, list[Point]] | None:
     points = [p for p in scrape.points(source.family) if source.takes(p.labels)]
     points.sort(key=lambda p: (-p.value, p.series))
-    if source.summed:
-        # A gauge that was never set is not in the scrape: zero.
-        return exact_sum(p.value for p in points), points
     if not points or not source.over:
         return (points[0].value, points[:1]) if points else None
     limit = scrape.first(source.over)

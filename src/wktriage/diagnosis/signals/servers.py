@@ -6,38 +6,25 @@ from itertools import zip_longest
 
 from wktriage.bundle import message_paths, profiles
 from wktriage.bundle.readers import prom
-from wktriage.bundle.readers.jsonl import exact_sum, number
+from wktriage.bundle.readers.jsonl import exact_sum
 from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.model import Citation
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run, ratio
-from wktriage.diagnosis.signals.deliveries import read_deliveries
-from wktriage.diagnosis.signals.metrics import (
-    ADMISSIONS,
-    ALLOCATED,
-    ANTS_CAPACITY,
-    APPEND_STAGE,
-    APPEND_WAIT,
-    COLLECTIONS,
-    CREATION,
-    DELIVERED,
-    DELIVERY,
-    DELIVERY_QUEUE,
-    EFFECT,
-    HEAP,
-    POOL_TASK,
-    POOL_WORKERS,
-    SEND,
-    SENDACKS,
-    TASK,
-    UNACKNOWLEDGED,
-    WRITER_ITEMS,
-    Labels,
-    is_refused_send,
+from wktriage.diagnosis.signals import metrics
+from wktriage.diagnosis.signals.context import (
+    Context,
+    Found,
+    Seen,
+    highest,
+    of_nodes,
+    of_run,
+    ratio,
 )
+from wktriage.diagnosis.signals.deliveries import read_deliveries
 from wktriage.profiles import consumers, path_costs
 
 FOLLOWER_WAITS = ("quorum_follower_pull_wait", "quorum_ack_offset_wait")
 STORE_WORKERS = {"component": "channel", "pool": "channelv2-store-append"}
+CREATIONS = {"stage": metrics.CREATION}
 SENDS = {"frame_type": "SEND"}
 
 EFFECT_POOLS = {"append": "append_effect", "post_commit": "post_commit"}
@@ -49,7 +36,7 @@ LEAST_COLLECTIONS = 5
 NOT_SCRAPED = "scrapes are missing, or the metric has no observations during the measurement"
 
 
-def _observed(ctx: Context, node: str, family: str, labels: Labels) -> Histogram:
+def _observed(ctx: Context, node: str, family: str, labels: metrics.Labels) -> Histogram:
     """Return a histogram's observations in the window, an empty one if they are unknown."""
     observed = ctx.metrics.histogram(node, family, labels)
     return prom.EMPTY if isinstance(observed, str) else observed
@@ -57,17 +44,17 @@ def _observed(ctx: Context, node: str, family: str, labels: Labels) -> Histogram
 
 @of_nodes("sends_refused", cluster="sum", why=NOT_SCRAPED)
 def _refused(ctx: Context, node: str) -> Found:
-    grown = ctx.metrics.increase(node, ADMISSIONS, is_refused_send)
+    grown = ctx.metrics.increase(node, metrics.ADMISSIONS, metrics.is_refused_send)
     if isinstance(grown, str):
         return grown
     if not grown[0]:
         return Seen(0, [ctx.bundle.cite(ctx.metrics.file(node))])
-    return Seen(grown[0], ctx.metrics.cite_counter(node, ADMISSIONS, grown[1]))
+    return Seen(grown[0], ctx.metrics.cite_counter(node, metrics.ADMISSIONS, grown[1]))
 
 
 @of_nodes("sendack_error_class", why=NOT_SCRAPED)
 def _error_class(ctx: Context, node: str) -> Found:
-    answers = ctx.metrics.growth_by(node, SENDACKS, "class")
+    answers = ctx.metrics.growth_by(node, metrics.SENDACKS, "class")
     answers["queue full"] = ctx.number("sends_refused", node) or 0.0
     failed = sorted((-count, kind) for kind, count in answers.items() if count and kind != "none")
     return Seen(failed[0][1] if failed else "none", ctx.cites("sendack_errors", node))
@@ -82,15 +69,17 @@ def _follower_wait(ctx: Context, node: str) -> tuple[float, float, list[Citation
     Older servers have append stages for this wait. Current ones measure the whole commit as the
     worker task quorum_commit; the time of the local store is subtracted from it.
     """
-    stages = [_observed(ctx, node, APPEND_WAIT, {"stage": stage}) for stage in FOLLOWER_WAITS]
+    stages = [
+        _observed(ctx, node, metrics.APPEND_WAIT, {"stage": stage}) for stage in FOLLOWER_WAITS
+    ]
     if waits := [observed for observed in stages if observed.count]:
-        cites = ctx.metrics.cite_histogram(node, APPEND_WAIT, {"stage": FOLLOWER_WAITS})
+        cites = ctx.metrics.cite_histogram(node, metrics.APPEND_WAIT, {"stage": FOLLOWER_WAITS})
         return exact_sum(h.mean or 0.0 for h in waits) * waits[0].count, waits[0].count, cites
     labels = {"kind": "quorum_commit"}
-    task, local = _observed(ctx, node, TASK, labels), ctx.number("local_store_mean", node)
+    task, local = _observed(ctx, node, metrics.TASK, labels), ctx.number("local_store_mean", node)
     if task.mean is None or local is None:
         return 0.0, 0.0, []
-    cites = ctx.metrics.cite_histogram(node, TASK, labels)[:3]
+    cites = ctx.metrics.cite_histogram(node, metrics.TASK, labels)[:3]
     wait = max(0.0, task.mean - local)
     return wait * task.count, task.count, [*cites, *ctx.cites("local_store_mean", node)[:2]]
 
@@ -112,28 +101,12 @@ def _quorum_wait(ctx: Context, node: str = "") -> Found:
     return Seen(ratio(seconds, count), cites)
 
 
-@of_nodes(
-    "worst_send_server_latency_p99",
-    cluster="max",
-    why="no time series has enough observations",
-)
-def _worst_step(ctx: Context, node: str) -> Found:
-    steps: list[tuple[float, Scrape]] = []
-    for _, _, earlier, later in ctx.metrics.steps(node, SEND):
-        observed = prom.histogram(earlier, later, SEND, SENDS)
-        p99 = observed.quantile(0.99) if observed else None
-        steps += [(p99, later)] if p99 is not None else []
-    if not steps:
-        return Seen(None)
-    p99, scrape = max(steps, key=lambda step: step[0])
-    counts = [p for p in scrape.points(SEND, **SENDS) if p.name.endswith("_count")]
-    return Seen(p99, [ctx.metrics.cite(scrape, point) for point in counts[:2]])
-
-
 # -- pools of workers -----------------------------------------------------------------------------
 
 
-def _utilization(ctx: Context, node: str, workers: Point, family: str, labels: Labels) -> Seen:
+def _utilization(
+    ctx: Context, node: str, workers: Point, family: str, labels: metrics.Labels
+) -> Seen:
     """Return a worker pool's utilization: task seconds divided by available worker seconds."""
     seconds = ctx.metrics.seconds(node)
     worked = ctx.metrics.histogram(node, family, labels)
@@ -142,11 +115,6 @@ def _utilization(ctx: Context, node: str, workers: Point, family: str, labels: L
         return Seen(None)
     cites = [ctx.metrics.cite(after, workers), *ctx.metrics.cite_histogram(node, family, labels)]
     return Seen(worked.total / (seconds * workers.value), cites)
-
-
-def _busiest(pools: list[Seen]) -> Seen:
-    known = [pool for pool in pools if pool.value is not None]
-    return max(known, key=lambda pool: float(pool.value or 0), default=Seen(None))
 
 
 @of_nodes("worker_saturation", "effect_pool_busy", cluster="max", why=NOT_SCRAPED)
@@ -160,37 +128,39 @@ def _pools(ctx: Context, node: str) -> Found:
         return {}
     pools = [
         _utilization(
-            ctx, node, p, POOL_TASK, {k: p.labels.get(k, "") for k in ("component", "pool")}
+            ctx, node, p, metrics.POOL_TASK, {k: p.labels.get(k, "") for k in ("component", "pool")}
         )
-        for p in after.points(POOL_WORKERS)
+        for p in after.points(metrics.POOL_WORKERS)
     ]
     effects = [
-        _utilization(ctx, node, p, EFFECT, {"stage": stage})
+        _utilization(ctx, node, p, metrics.EFFECT, {"stage": stage})
         for stage, pool in EFFECT_POOLS.items()
-        for p in after.points(ANTS_CAPACITY, component="channelappend", pool=pool)[:1]
+        for p in after.points(metrics.ANTS_CAPACITY, component="channelappend", pool=pool)[:1]
     ]
-    return {"worker_saturation": _busiest(pools), "effect_pool_busy": _busiest(effects)}
+    return {"worker_saturation": highest(pools), "effect_pool_busy": highest(effects)}
 
 
 @of_nodes("appends_rate", cluster="sum", why=NOT_SCRAPED)
 def _appends(ctx: Context, node: str) -> Found:
     """Return how many appends per second a node handles as leader."""
-    tasks = _observed(ctx, node, POOL_TASK, STORE_WORKERS)
-    cites = ctx.metrics.cite_histogram(node, POOL_TASK, STORE_WORKERS)
+    tasks = _observed(ctx, node, metrics.POOL_TASK, STORE_WORKERS)
+    cites = ctx.metrics.cite_histogram(node, metrics.POOL_TASK, STORE_WORKERS)
     return Seen(ratio(tasks.count or None, ctx.metrics.seconds(node)), cites)
 
 
 @of_nodes("store_task_mean", "store_workers", "store_workers_busy", cluster="max", why=NOT_SCRAPED)
 def _store_workers(ctx: Context, node: str) -> Found:
     """Return the number, utilization and mean task duration of the store workers."""
-    tasks, after = _observed(ctx, node, POOL_TASK, STORE_WORKERS), ctx.metrics.after(node)
+    tasks, after = _observed(ctx, node, metrics.POOL_TASK, STORE_WORKERS), ctx.metrics.after(node)
     if after is None or not tasks.count or ctx.window is None:
         return {}
-    cites = ctx.metrics.cite_histogram(node, POOL_TASK, STORE_WORKERS)
+    cites = ctx.metrics.cite_histogram(node, metrics.POOL_TASK, STORE_WORKERS)
     found = {"store_task_mean": Seen(tasks.mean, cites)}
-    for workers in after.points(POOL_WORKERS, **STORE_WORKERS)[:1]:
+    for workers in after.points(metrics.POOL_WORKERS, **STORE_WORKERS)[:1]:
         found["store_workers"] = Seen(workers.value, [ctx.metrics.cite(after, workers), *cites])
-        found["store_workers_busy"] = _utilization(ctx, node, workers, POOL_TASK, STORE_WORKERS)
+        found["store_workers_busy"] = _utilization(
+            ctx, node, workers, metrics.POOL_TASK, STORE_WORKERS
+        )
     return found
 
 
@@ -199,14 +169,12 @@ def _store_workers(ctx: Context, node: str) -> Found:
 
 @of_nodes("delivery_delay", cluster="max", why=NOT_SCRAPED)
 def _delivery_delay(ctx: Context, node: str) -> Found:
-    batches, queued = (
-        ctx.metrics.histogram(node, DELIVERY, {}),
-        ctx.metrics.levels(node, DELIVERY_QUEUE),
-    )
+    batches = ctx.metrics.histogram(node, metrics.DELIVERY, {})
+    queued = ctx.metrics.levels(node, metrics.DELIVERY_QUEUE)
     if isinstance(batches, str) or not ctx.window or not queued:
         return Seen(None)
     # Messages also queue before they are passed to delivery, which adds to their latency.
-    before_handover = ctx.metrics.levels(node, WRITER_ITEMS)
+    before_handover = ctx.metrics.levels(node, metrics.WRITER_ITEMS)
     queued = [a + b for a, b in zip_longest(queued, before_handover, fillvalue=0.0)]
     if not (batches.count or min(queued)):
         return Seen(None)
@@ -230,13 +198,11 @@ def _traced_delivery_time(ctx: Context) -> Found:
 
 @of_nodes("deliveries_unacknowledged_ratio", cluster="max", why=NOT_SCRAPED)
 def _unacknowledged(ctx: Context, node: str) -> Found:
-    delivered, waiting = (
-        ctx.metrics.increase(node, DELIVERED),
-        ctx.metrics.levels(node, UNACKNOWLEDGED),
-    )
+    delivered = ctx.metrics.increase(node, metrics.DELIVERED)
+    waiting = ctx.metrics.levels(node, metrics.UNACKNOWLEDGED)
     if isinstance(delivered, str) or not delivered[0] or not waiting:
         return Seen(None)
-    cites = ctx.metrics.cite_counter(node, UNACKNOWLEDGED, [])
+    cites = ctx.metrics.cite_counter(node, metrics.UNACKNOWLEDGED, [])
     return Seen(min(1.0, min(waiting[-2:]) / delivered[0]), cites)
 
 
@@ -250,10 +216,9 @@ def _unacknowledged(ctx: Context, node: str) -> Found:
 def _created_ratio(ctx: Context) -> Found:
     if ctx.metrics.with_warmup:
         return "the only scrape also counts the channels that the warm-up created"
-    counts = (number(ctx.asked(f"{kind}_channels")) for kind in ("person", "group"))
-    created, channels = ctx.number("channel_metadata_created"), exact_sum(n or 0.0 for n in counts)
+    created, channels = ctx.number("channel_metadata_created"), ctx.channels
     if not channels:
-        found = (ctx.metrics.histogram(node, SEND, SENDS) for node in ctx.nodes)
+        found = (ctx.metrics.histogram(node, metrics.SEND, SENDS) for node in ctx.nodes)
         channels = exact_sum(sends.count for sends in found if not isinstance(sends, str))
     return Seen(ratio(created, channels), ctx.cites("channel_metadata_created"))
 
@@ -267,12 +232,12 @@ def _creation_mean(ctx: Context, node: str = "") -> Found:
     """
     spent, sent, cites = [], [], []
     for name in (node,) if node else ctx.nodes:
-        created = ctx.metrics.histogram(name, APPEND_STAGE, {"stage": CREATION})
-        sends = ctx.metrics.histogram(name, SEND, SENDS)
+        created = ctx.metrics.histogram(name, metrics.APPEND_STAGE, CREATIONS)
+        sends = ctx.metrics.histogram(name, metrics.SEND, SENDS)
         if not isinstance(created, str) and not isinstance(sends, str):
             spent.append(created.total)
             sent.append(sends.count)
-            here = ctx.metrics.cite_histogram(name, APPEND_STAGE, {"stage": CREATION})
+            here = ctx.metrics.cite_histogram(name, metrics.APPEND_STAGE, CREATIONS)
             cites += here if node else here[:2]
     return Seen(ratio(exact_sum(spent), exact_sum(sent)), cites)
 
@@ -285,12 +250,12 @@ def _creation_mean(ctx: Context, node: str = "") -> Found:
 )
 def _headroom(ctx: Context, node: str) -> Found:
     """Return the bytes allocated between two collections, relative to the heap in use."""
-    ends = ctx.metrics.ends(node, COLLECTIONS)
-    allocated = ctx.metrics.increase(node, ALLOCATED)
+    ends = ctx.metrics.ends(node, metrics.COLLECTIONS)
+    allocated = ctx.metrics.increase(node, metrics.ALLOCATED)
     if isinstance(ends, str) or isinstance(allocated, str):
         return ends if isinstance(ends, str) else str(allocated)
     earlier, count = (_collections(scrape) for scrape in ends)
-    heap = ends[1].first(HEAP)
+    heap = ends[1].first(metrics.HEAP)
     if count is None or heap is None:
         return f"{ends[1].file} does not have the garbage collector's counters"
     cycles = count.value - (earlier.value if earlier is not None else 0.0)
@@ -299,8 +264,8 @@ def _headroom(ctx: Context, node: str) -> Found:
 
 
 def _collections(scrape: Scrape | None) -> Point | None:
-    points = scrape.families.get(COLLECTIONS, ()) if scrape is not None else ()
-    return next((p for p in points if p.name == COLLECTIONS + "_count"), None)
+    points = scrape.families.get(metrics.COLLECTIONS, ()) if scrape is not None else ()
+    return next((p for p in points if p.name == metrics.COLLECTIONS + "_count"), None)
 
 
 @of_nodes("node_gc_cpu_share", cluster="max", why="the CPU profile is missing or damaged")

@@ -68,7 +68,7 @@ def _explain(ctx: Context, name: str, config: str) -> tuple[Seen, Seen]:
     began = ctx.document("window.json", "/start")[1]
     if began or ctx.value("sim_ever_running"):
         return (Seen("none", began or ctx.cites("sim_ever_running")),) * 2
-    samples = ctx.usage[name].samples if name in ctx.usage else []
+    samples = ctx.usage_of(name)
     counted = [sample for sample in samples if sample.restart_count is not None]
     if not counted:
         return Seen(None), Seen(None)

@@ -509,14 +509,11 @@ def _cycle(ctx: Context) -> Found:
 
 @of_run("sends_in_servers_per_channel", why="the channels, the rate or the latency are unknown")
 def _per_channel(ctx: Context) -> Found:
-    channels = exact_sum(
-        number(ctx.asked(f"{kind}_channels")) or 0.0 for kind in ("person", "group")
-    )
     rate, seconds = ctx.number("sent_rate"), ctx.number("send_server_latency_mean")
     if rate is None or seconds is None:
         return Seen(None)
     cites = [*ctx.cites("send_server_latency_mean")[:2], *ctx.cites("offered_rate")[:2]]
-    return Seen(ratio(rate * seconds, channels), cites)
+    return Seen(ratio(rate * seconds, ctx.channels), cites)
 
 
 # -- users ----------------------------------------------------------------------------------------

@@ -31,7 +31,6 @@ SIGNS = (
     "node_frozen",
     "node_paused",
     "node_exited",
-    "node_killed",
     "node_oom_killed",
     "node_restarted",
     "connections_lost",
@@ -171,18 +170,17 @@ def _moved(ctx: Context) -> Found:
 # -- data and reference runs ----------------------------------------------------------------------
 
 
-@of_run("data_bytes_at_start", "mode_accumulated", why="neither data size nor mode is recorded")
+@of_run("mode_accumulated", why="neither data size nor mode is recorded")
 def _data(ctx: Context) -> Found:
     size, cites = ctx.document("fingerprint.json", "/observed/data_bytes_at_start")
     if (bytes_at_start := number(size)) is not None:
         # Measured before the nodes start: a clean run has no data at all.
-        accumulated = Seen(bytes_at_start > 0, cites)
-        return {"data_bytes_at_start": Seen(bytes_at_start, cites), "mode_accumulated": accumulated}
+        return Seen(bytes_at_start > 0, cites)
     modes = {"clean": False, "accumulated": True}
     mode, cites = ctx.document("fingerprint.json", "/inputs/mode")
     if mode not in modes and ctx.bundle.env:
         mode, cites = ctx.bundle.env.get("MODE"), [ctx.bundle.cite("env.txt")]
-    return {"mode_accumulated": Seen(modes.get(str(mode)), cites)}
+    return Seen(modes.get(str(mode)), cites)
 
 
 def _passed(ctx: Context, reference: str) -> Found:

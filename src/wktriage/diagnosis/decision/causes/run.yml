@@ -149,7 +149,7 @@ causes:
     when: >-
       any_node(node_never_up == true)
       or sim_ever_running == false and nodes_expected > 0 and not seen(sim_socket_shortage != 'none')
-      and not seen(status_unreadable_rows > 0 and connections_after > 0 and active_channels > 0)
+      and not seen(status_unreadable_rows > 0 and connections_after > 0)
     nodes:
       - node_start_failed == true or node_panics > 0 or node_absent == true
       - node_never_up == true and node_stopped_at_end == true
