@@ -261,34 +261,6 @@ def test_every_node_beyond_the_gap_is_named() -> None:
     assert output.nodes == ("wk-node2", "wk-node3")
 
 
-def test_what_began_after_the_symptom_is_not_its_cause() -> None:
-    def cause(paused: str) -> str:
-        found = signal_set(
-            {k: v for k, v in signals_of(run(**FAILING)).items() if k != "send_errors"}
-        )
-        found.add(Signal("send_errors", "count", 900, since="2026-01-01T00:01:00.000Z"))
-        found.add(
-            Signal("node_paused", "bool", True, "wk-node2", since=paused, since_not_before=paused)
-        )
-        found.add(
-            Signal(
-                "activation_rejected",
-                "count",
-                9,
-                since="2026-01-01T00:00:50.000Z",
-                since_not_before="2026-01-01T00:00:50.000Z",
-            )
-        )
-        return element(diagnose(found))
-
-    assert cause("2026-01-01T00:00:58.000Z") == "paused"
-    assert cause("2026-01-01T00:01:40.000Z") == "channel_limit"
-
-
-def signals_of(found: SignalSet) -> dict[str, Any]:
-    return {s.name: s.value for s in found if s.node is None}
-
-
 def test_the_stage_is_named_where_no_cause_fits() -> None:
     quick = APPEND | {"local_store_mean": 0.02, "quorum_wait_mean": 0.001}
     output = diagnose(run(**HALF, **quick, **SLOW))

@@ -14,7 +14,6 @@ from functools import cached_property
 
 from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.model import Citation, SignalSet, Tri
-from wktriage.core.times import parse_time
 from wktriage.diagnosis.decision.breakdown import COMPONENTS, STAGES, Breakdown, sources_of
 from wktriage.diagnosis.decision.causes import State
 from wktriage.diagnosis.decision.checks import Gap
@@ -50,12 +49,6 @@ UNEXPLAINED = {
 
 MIN_COVERED_SHARE = 0.8
 """Share of the window that the simulator's counters must cover before a run is called healthy."""
-
-LATE_S = 10.0
-"""An event that starts more than this many seconds after the symptom did not cause it. A shorter
-delay is normal, because a stopping node refuses sends for up to 10 s before it exits (the container
-engine's timeout)."""
-
 
 OUTSIDE_P99_RATIO = 2.5
 """If the clients' p99 is at least this multiple of the servers' p99, most of the latency is outside
@@ -265,22 +258,6 @@ class Observations:
             kinds = {k for k, tri in self.symptom.dominant.items() if tri is not Tri.NO} or kinds
         answers = {state.category(kind) for kind in kinds}
         return answers.pop() if len(answers) == 1 else None
-
-    def is_late(self, state: State) -> bool:
-        """Return whether all signs of a cause started clearly after the symptom."""
-        onsets = [
-            parse_time(s.since)
-            for n in self.symptom.signs
-            if (s := self.signals.get(n)) is not None
-        ]
-        shown = [leaf for leaf in state.evaluation.leaves if leaf.result is Tri.YES]
-        seen = [parse_time(leaf.since_not_before) for leaf in shown]
-        first = min((moment for moment in onsets if moment is not None), default=None)
-        return (
-            first is not None
-            and bool(seen)
-            and all(m is not None and m > first + LATE_S for m in seen)
-        )
 
     def _fills_host(self, finding: Finding) -> bool:
         """Return whether this is a CPU finding, and the cluster itself keeps the host busy."""

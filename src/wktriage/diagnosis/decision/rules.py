@@ -31,11 +31,6 @@ def other_symptom(observed: Observations, cause: State) -> bool:
     return observed.category(cause) is None
 
 
-def began_late(observed: Observations, cause: State) -> bool:
-    """The cause began clearly after the symptom, and another detected cause did not."""
-    return observed.is_late(cause) and not all(map(observed.is_late, observed.holding))
-
-
 def consequence_of_code(observed: Observations, cause: State) -> bool:
     """The cause, such as a busy pool, can result from slow code, and such code was found."""
     return cause.cause.entry.consequence and bool(observed.suspects)
@@ -52,7 +47,6 @@ def consequence_of_outage(observed: Observations, cause: State) -> bool:
 
 EXCLUSIONS: Sequence[Exclusion] = (
     other_symptom,
-    began_late,
     consequence_of_code,
     consequence_of_outage,
 )

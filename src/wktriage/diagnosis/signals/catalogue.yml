@@ -861,7 +861,7 @@ signals:
     unit: "ratio"
     scope: node
     meaning: >-
-      append_mean divided by the median of the other nodes; 1 if the difference may be due to chance
+      append_mean divided by the median of the other nodes
     source: metrics/
     beside: append_mean
   - name: sends_missing_vs_peers
@@ -943,8 +943,7 @@ signals:
     unit: "ratio"
     scope: node
     meaning: >-
-      storage_commit_mean divided by that of the fastest other node; 1 if the difference may be due
-      to chance
+      storage_commit_mean divided by that of the fastest other node
     source: metrics/
     beside: storage_commit_mean
     best: true

@@ -353,14 +353,6 @@ class Metrics:
         series = [(t, s) for t, s in self.series(node) if s.known(family)]
         return [(a[0], b[0], a[1], b[1]) for a, b in itertools.pairwise(series)]
 
-    def means(self, node: str, family: str, labels: Labels) -> list[float]:
-        """Return the mean of a histogram between consecutive scrapes, if it has observations."""
-        parts = (
-            prom.histogram(earlier, later, family, labels)
-            for _, _, earlier, later in self.steps(node, family)
-        )
-        return [part.mean for part in parts if part is not None and part.mean is not None]
-
     def cite(self, scrape: Scrape, point: Point) -> Citation:
         """Cite a series of a scrape."""
         return self.bundle.cite(scrape.file, series=point.series, value=point.value)

@@ -9,7 +9,6 @@ from wktriage.bundle.readers.prom import EMPTY, Histogram, Point, Scrape
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.catalogue import MetricSource, catalogue, sources
 from wktriage.diagnosis.signals.context import (
-    CITE_MAX,
     Context,
     Found,
     Seen,
@@ -17,13 +16,9 @@ from wktriage.diagnosis.signals.context import (
     of_nodes,
     of_run,
     peer_values,
-    quantile,
     ratio,
 )
 from wktriage.diagnosis.signals.metrics import SENDACKS
-
-ENOUGH_SCRAPES = 4
-"""The minimum number of scrape intervals (10 s each) for estimating the variation of a mean."""
 
 SLOW_S = 0.25
 """The latency, in seconds, above which a send is slow. This is the scenarios' limit for the
@@ -153,38 +148,9 @@ def _share(name: str, parts: tuple[str, str], ctx: Context, node: str | None = N
 
 def _versus(of: str, best: bool, ctx: Context, node: str) -> Found:
     """Return the ratio of a node's signal to the median (or best) of its peers."""
-    values, cites = ctx.bundle.once(f"peers {of}", lambda: _peers(of, best, ctx))
-    return Seen(values.get(node), cites)
-
-
-def _peers(of: str, best: bool, ctx: Context) -> tuple[dict[str, float | None], list[Citation]]:
-    """Return the ratio for each node; it is 1 if a higher value may be due to chance."""
     known = {n: value for n in ctx.nodes if (value := ctx.number(of, n)) is not None}
-    cites = dict.fromkeys(c for n in ctx.nodes for c in ctx.cites(of, n)[:2])
-    ratios = {n: ratio(known[n], peer) for n, peer in peer_values(known, best=best).items()}
-    by_chance = dict.fromkeys(
-        [n for n in _higher_by_chance(ctx, of) if (ratios.get(n) or 0) > 1], 1.0
-    )
-    return ratios | by_chance, list(cites)[:CITE_MAX]
-
-
-def _higher_by_chance(ctx: Context, name: str) -> list[str]:
-    """Return the nodes whose mean is not clearly higher than that of their peers.
-
-    It is clearly higher if three quarters of the node's scrapes are above three quarters of its
-    peers'. Nodes with fewer than :data:`ENOUGH_SCRAPES` are never returned.
-    """
-    source = sources().get(name)
-    if source is None or source.value != "mean":
-        return []
-    steps = {node: ctx.metrics.means(node, source.family, source.labels) for node in ctx.nodes}
-    found = []
-    for node, own in steps.items():
-        peers = [mean for other, means in steps.items() if other != node for mean in means]
-        low, high = quantile(own, 0.25), quantile(peers, 0.75)
-        if len(own) >= ENOUGH_SCRAPES and low is not None and high is not None and low <= high:
-            found.append(node)
-    return found
+    cites = [c for n in known for c in ctx.cites(of, n)[:2]]
+    return Seen(ratio(known.get(node), peer_values(known, best=best).get(node)), cites)
 
 
 _METRICS = {"growth": _counter, "counted": _counter, "highest": _gauge, "last": _gauge}

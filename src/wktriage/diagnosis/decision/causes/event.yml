@@ -124,10 +124,7 @@ causes:
     category:
       {failed_sends: send_path, failed_receives: send_path, capacity: send_path, no_impact: send_path}
     message:
-      - if: not seen(any_node(node_restarted == true))
-        say: "{{ nodes }} went down{{ at }} and did not come back."
-      # A slow restart can finish after the symptom began, so the message reports when the node went down.
-      - {if: any_node(node_restarted == true), say: "{{ nodes }} went down{{ at }}."}
+      - "{{ nodes }} went down{{ at }} and did not come back."
     incidents: [kill-node1]
     hypothesis: node_back
 

@@ -88,7 +88,7 @@ causes:
       (storage_commit_mean >= 0.015 or any_node(storage_commit_mean >= 0.015 and storage_commit_vs_peers >= 3))
       and (storage_device_share >= 0.8
       or commit_vs_push >= 1.5 and (not known(storage_device_share) or host_cpu_busy < 0.8))
-    # The commit latency of healthy nodes differs by a factor of at most 1.7, even on busy hosts.
+    # The commit latency of healthy nodes differs by a factor of at most 2.2, even on busy hosts.
     nodes: [storage_commit_vs_peers >= 3]
     category: {failed_sends: send_path, failed_receives: send_path, capacity: server_hot_path}
     message:
