@@ -76,7 +76,7 @@ causes:
       - "The slowest worker is {{ slowest_worker }}."
       - "The simulator was throttled in {{ sim_throttled_ratio }} of the CPU periods."
       - "A send takes only {{ send_server_latency_mean }} in the servers."
-    incidents: [quota-sim, s20261124-19]
+    incidents: [s20261124-19]
     hypothesis: raise_client_cpu
 
   - element: client_sockets

@@ -38,7 +38,7 @@ causes:
         say: >-
           Appends of {{ nodes }} wait {{ quorum_wait_mean }} for their followers, {{ quorum_wait_vs_peers }} times as
           long as on the other nodes.
-    incidents: [d01, busy-outbound, busy-inbound, loss1, flap1]
+    incidents: [d01, busy-outbound, busy-inbound, flap1]
     hypothesis: cluster_network
 
   - element: client_path

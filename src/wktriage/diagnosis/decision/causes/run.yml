@@ -57,7 +57,7 @@ causes:
     message:
       - "The simulator restarted during the run, so this run is invalid."
       - "It restarted {{ sim_restarts | counted('time') }}, and its counters restarted at zero."
-    incidents: [r01, sim-restart]
+    incidents: [r01]
     hypothesis: repeat_run
 
   - element: window_too_short
@@ -105,7 +105,7 @@ causes:
     category: {any: history_sensitive}
     message:
       - "The run fails with the existing data, but passes with empty data."
-    incidents: [lostmaj, lostmaj2]
+    incidents: [lostmaj]
     hypothesis: accumulated_data
 
   - element: node_keeps_exiting
