@@ -16,7 +16,7 @@ from wktriage.bundle.bundle import Bundle
 from wktriage.core.declarations import problem
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.verification import ANOMALIES, OVER_LIMIT
-from wktriage.report.html import page
+from wktriage.report.html import page, send_chart
 from wktriage.report.text import terminal_output
 from wktriage.trials import validity
 from wktriage.verdict import queries
@@ -124,6 +124,15 @@ def test_a_requested_client_without_its_evidence_is_never_healthy(
     verdict = analyzed(root)
     assert verdict["category"] == "insufficient_evidence"
     assert [gap["check"] for gap in verdict["unknown"] if gap["due"]] == ["client"]
+
+
+def test_the_chart_sorts_channels_by_their_numbers(tmp_path: Path) -> None:
+    root, events = incidents.copied("baseline", tmp_path / "run"), Cluster().events()
+    channels = [ev.Channel(events[0].time, name, "group", ()) for name in ("z10", "z2", "z1")]
+    write(root, finished([*channels, *events]), ev.ClientPlan())
+    chart = send_chart.read(Bundle.open(root))
+    assert chart is not None
+    assert list(chart.rows)[-3:] == ["z1", "z2", "z10"]
 
 
 def test_an_anomaly_cites_its_events_and_the_report_escapes_them(tmp_path: Path) -> None:

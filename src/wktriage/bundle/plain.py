@@ -9,11 +9,11 @@ from typing import Any
 from wktriage.bundle.files import EXCERPT_CAP, EvidenceFiles
 from wktriage.bundle.readers import status as status_reader
 from wktriage.bundle.readers.topology import NODES_CAP
+from wktriage.core.text import natural_order
 from wktriage.request import workload as workloads
 
 _NODE_FILE = re.compile(r"^metrics/node(\d+)(?:-before)?\.prom(?:\.err)?$")
 _LOG_FILE = re.compile(r"^logs/[^/]+/([A-Za-z0-9][\w.-]*)\.log(?:\.err)?$")
-_DIGITS = re.compile(r"(\d{1,18})$")
 _ENV_CAP = 64 * 1024
 
 
@@ -24,7 +24,7 @@ def nodes(evidence: EvidenceFiles) -> tuple[str, ...]:
     containers = re.findall(
         r"wk-node\d{1,3}\b", evidence.read_text("docker-stats.jsonl", _ENV_CAP) or ""
     )
-    return tuple(sorted({*metrics, *logs, *containers}, key=_by_number)[:NODES_CAP])
+    return tuple(sorted({*metrics, *logs, *containers}, key=natural_order)[:NODES_CAP])
 
 
 def env(evidence: EvidenceFiles) -> dict[str, str]:
@@ -71,8 +71,3 @@ def window(evidence: EvidenceFiles) -> tuple[tuple[float, float] | None, str]:
     if end > running[0].time:
         return (running[0].time, end), "from the first running sample: its counters stayed at 0"
     return None, "none: there is only one running sample"
-
-
-def _by_number(name: str) -> tuple[str, int]:
-    digits = _DIGITS.search(name)
-    return (name[: digits.start()], int(digits.group(1))) if digits else (name, -1)

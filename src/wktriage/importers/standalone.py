@@ -16,6 +16,7 @@ from wktriage.bundle.readers import prom
 from wktriage.core import evidence_files, private_files
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
+from wktriage.core.text import natural_order
 from wktriage.profiles import execution_trace, pprof
 
 NODE = "node"
@@ -144,15 +145,11 @@ def _files(given: Sequence[Path]) -> list[Path]:
             files.append(path)
             continue
         names = (name for name, _ in evidence_files.walk(path) if "/." not in f"/{name}")
-        found = sorted(islice(names, FILES_CAP + 1), key=_in_natural_order)
+        found = sorted(islice(names, FILES_CAP + 1), key=natural_order)
         files += [path / name for name in found]
     if len(files) > FILES_CAP:
         raise UsageError(f"The input has more than {FILES_CAP} files. Pass only the relevant ones.")
     return files
-
-
-def _in_natural_order(name: str) -> str:
-    return re.sub(r"\d+", lambda digits: digits[0].zfill(20), name)
 
 
 def _safe_name(name: str) -> str:
@@ -162,10 +159,8 @@ def _safe_name(name: str) -> str:
 def _trace_path(bundle: Path, file: Path, files: Sequence[Path]) -> Path:
     """Name a trace's node after its file, or after its folder if other files have that name."""
     shared = sum(other.name == file.name for other in files) > 1
-    node = (
-        re.sub(r"\.(?:trace|out)$", "", _safe_name(file.parent.name if shared else file.name))
-        or NODE
-    )
+    name = _safe_name(file.parent.name if shared else file.name)
+    node = re.sub(r"\.(?:trace|out)$", "", name) or NODE
     folder = private_files.directory(bundle / layout.TRACES)
     names = (f"{node}-{n}.trace" if n > 1 else f"{node}.trace" for n in count(1))
     return next(folder / name for name in names if not (folder / name).exists())
@@ -182,12 +177,9 @@ def _blocks(file: Path) -> Iterator[bytes]:
     with private_files.opened(file, follow=True) as raw:
         packed = raw.read(2) == b"\x1f\x8b"
         raw.seek(0)
-        source = gzip.GzipFile(fileobj=raw) if packed else raw
-        try:
+        with gzip.GzipFile(fileobj=raw) if packed else raw as source:
             while block := source.read(_BLOCK):
                 yield block
-        finally:
-            source.close()
 
 
 def _utf16(start: bytes) -> str | None:

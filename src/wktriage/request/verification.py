@@ -27,7 +27,7 @@ FAULT_DURATION = 20
 """The default for the minimum length of a window with a fault, in seconds."""
 
 MAX_SECONDS = 600
-"""The longest window, fault and recovery limit. The history grows by about 1 MB per minute."""
+"""The longest window, fault and recovery limit. The history grows by about 1.5 MB per minute."""
 
 CONFIRMATION_SECONDS = 8
 """How long the client continues after the recovery limit, to confirm a recovery just before it."""

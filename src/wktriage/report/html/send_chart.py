@@ -7,6 +7,7 @@ from math import ceil, floor, log10
 from typing import NamedTuple
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.core.text import natural_order
 from wktriage.diagnosis.clients.history import ClientHistory, SentMessage
 from wktriage.diagnosis.clients.verification import Verification, verify
 from wktriage.diagnosis.signals.verification import ANOMALIES
@@ -55,7 +56,8 @@ def read(bundle: Bundle) -> SendChart | None:
 
     failing = (found for kind, found in result.anomalies.items() if kind in ANOMALIES)
     anomalous = {violation.message for found in failing for violation in found}
-    rows: dict[str, dict[float, str]] = {name: {} for name in sorted(history.channels)}
+    channels = sorted(history.channels, key=natural_order)
+    rows: dict[str, dict[float, str]] = {name: {} for name in channels}
     for message in history.scheduled:
         row, left = rows[message.send.channel], position(message.send.time)
         outcome = _outcome(history, message, anomalous)

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.client_events import Ack, Connect, Delivery, Read
 from wktriage.core.model import SignalSet
+from wktriage.core.text import natural_order
 from wktriage.core.times import iso
 from wktriage.diagnosis.client_document import Anomaly, AnomalyKind, ClientResult, FaultResponse
 from wktriage.diagnosis.clients.checkers import Violation
@@ -80,7 +81,7 @@ def _anomaly(
     bundle: Bundle, result: Verification, kind: AnomalyKind, violations: Sequence[Violation]
 ) -> Anomaly:
     history = result.history
-    channels = sorted({violation.channel for violation in violations})[:MAX_CHANNELS]
+    channels = sorted({each.channel for each in violations}, key=natural_order)[:MAX_CHANNELS]
     nodes = {history.node_of(event) for violation in violations for event in violation.events}
     times = list(map(result.time_of, violations))
     return {
@@ -112,7 +113,7 @@ def _fault_response(
                 "send_seconds": _seconds(recovery.sends[name]),
                 "delivery_seconds": _seconds(recovery.deliveries[name]),
             }
-            for name in history.channels
+            for name in sorted(history.channels, key=natural_order)
         ],
         "tolerated": {kind: len(found) for kind, found in result.tolerated.items() if found},
         "recovery": say(
