@@ -68,12 +68,11 @@ class ActionModule(TriageAction):
         checkout = Path(arguments["checkout"]) if arguments["checkout"] else None
         bundle = open_cached(directory)
         code = source.read(bundle, verdict, checkout)
-        report.write_summary(bundle, verdict, out, source=code, text=summary)
         result |= {"source": code.rows(verdict), "summary_file": str(out / NAMES[1])}
         fail_on = arguments["fail_on"]
         status, answer = exit_code(verdict, fail_on), {key: verdict[key] for key in PUBLISHED}
         try:
-            report.write_page(bundle, verdict, out, cases, source=code)
+            report.write_all(bundle, verdict, out, cases, source=code, summary=summary)
         except TriageError as error:
             # The result still has the verdict, which the callback shows.
             result |= {"failed": True, "page_failed": True, "msg": str(error)}

@@ -24,8 +24,9 @@ def test_every_goroutine_of_a_dump_is_counted_even_if_it_is_cut() -> None:
 
 
 def test_tables_of_the_storage_engine_are_no_live_memory_that_could_grow() -> None:
-    heap = next(meter for meter in window.METERS if meter.kind == "heap")
-    measured = heap.read(Bundle.open(recorded("users-1000-for-20s")), lambda frames: frames[0])
+    measured = window.measure(
+        "heap", Bundle.open(recorded("users-1000-for-20s")), lambda frames: frames[0]
+    )
     assert measured is not None
     holders = {name.rpartition("/")[2] for name in measured.values}
     assert "diagnostics.NewStore" in holders

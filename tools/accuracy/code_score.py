@@ -79,7 +79,8 @@ def rank(places: Sequence[CodeLocation], label: labels.Label | Answer) -> int | 
 def pprof_top(bundle: Bundle) -> str:
     """Return the function with most CPU time of its own on all nodes, or "-"."""
     flat: Counter[str] = Counter()
-    for stack in usage(bundle)["cpu"].stacks():
+    sources = usage(bundle)["cpu"].sources.values()
+    for stack in (stack for source in sources for stack in source.profile.stacks):
         flat.update({innermost.name: round(stack.value) for innermost in stack.frames[:1]})
     return next((name for name, _ in flat.most_common(1)), "-")
 

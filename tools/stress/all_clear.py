@@ -90,8 +90,7 @@ def _without_clients(host: str, kept: Sequence[str], folder: Path) -> Path:
     for name in kept:
         shutil.copytree(recorded.root / name, folder / "evidence" / name)
     nodes = [api_node(number, host, f"node-{number}") for number in (1, 2, 3)]
-    conversion.make(folder / "run", host, folder / "evidence", recorded.window or (0, 0), nodes)
-    return folder / "run"
+    return conversion.make(folder, folder / "evidence", recorded.window or (0, 0), nodes)
 
 
 def _with_history(name: str, fault: FaultKind | None, folder: Path) -> Path:

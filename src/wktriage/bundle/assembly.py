@@ -53,8 +53,9 @@ def assemble(
 ) -> manifest.Manifest:
     """Write the bundle of a run and return its manifest.
 
-    ``tars`` maps each host to its collector's archive. A host without an archive is recorded as
-    failed. ``run_file`` is run.json, and the verifying client's files are taken from its directory.
+    ``tars`` maps each host to its collector's archive, or to a directory of imported files, which
+    are moved. A host without either is recorded as failed. ``run_file`` is run.json, and the
+    verifying client's files are taken from its directory.
     ``references`` maps names to files for ``references/``, in addition to those listed in run.json.
     ``clocks`` is the directory with the hosts' clock readings and problems. ``secrets`` are values
     to redact in addition to those found in the configuration. ``interrupted`` says why the run
@@ -76,22 +77,31 @@ def assemble(
     bundle_dir.parent.mkdir(parents=True, exist_ok=True)
     redactor = redaction.Redactor(secrets, hash_key(bundle_dir.parent))
     prefix = scratch_prefix(bundle_dir)
-    scratch = Path(tempfile.mkdtemp(prefix=prefix, dir=bundle_dir.parent))
-    try:
-        hosts = _hosts(scratch / "hosts", tars, run, topology, clocks)
-        stage = scratch / "bundle"
-        stage.mkdir()
-        document = _write_files(
-            stage, hosts, run, topology, references, clocks, redactor, interrupted, run_file.parent
-        )
+    with tempfile.TemporaryDirectory(prefix=prefix, dir=bundle_dir.parent) as scratch:
+        hosts = _hosts(Path(scratch, "hosts"), tars, run, topology, clocks)
+        stage = private_files.directory(Path(scratch, "bundle"))
+        host_evidence.merge(hosts, stage)
+        why = _write_window(stage, hosts, run, topology.lead, interrupted)
+        run, own = _with_offered_rate(run, stage), ControllerFiles(str(stage))
+        own.add_run(run, topology, references)
+        for name in (client_events.PLAN, client_events.HISTORY, client_events.FAULTS):
+            if (run_file.parent / name).is_file():
+                own.copy("client", name, run_file.parent / name)
+        if clocks is not None:
+            own.add_clocks(clocks)
+        facts = {h.host: h.report["facts"] for h in hosts if h.report.get("facts")}
+        replayed = read_object(stage / "fingerprint.json")
+        own.document("fingerprint", fingerprint.build(run, topology, stage, facts, replayed))
+        own.document("redaction", redaction.redact_tree(stage, redactor=redactor))
+        identity = _identity(run, topology, hosts, map(redactor.text, why))
+        collectors = [*_collector_rows(stage, hosts), *own.rows()]
+        document = manifest.build(stage, redactor.document(identity), redactor.document(collectors))
         # Keep the creation time, or fetching evidence later would make an old baseline look recent.
         document["created"] = earlier.get("created", document["created"])
         if left_on_hosts:
             document[manifest.LEFT] = redactor.document(list(left_on_hosts))
         write_object(stage / layout.MANIFEST, document)
         _move_into_place(stage, bundle_dir)
-    finally:
-        shutil.rmtree(scratch, ignore_errors=True)
     return document
 
 
@@ -114,64 +124,48 @@ def hash_key(runs: Path) -> bytes:
 
 
 def _hosts(
-    inbox: Path,
-    tars: Mapping[str, Path],
-    run: RunRecord,
-    topology: Topology,
-    clocks: Path | None,
+    inbox: Path, tars: Mapping[str, Path], run: RunRecord, topology: Topology, clocks: Path | None
 ) -> list[HostEvidence]:
     """Unpack every host's evidence into ``inbox``; the host that watched the simulator is first."""
     if run.refused:
         return []
-    names = {str(host) for host in tars}
-    names |= topology.hosts
     hosts = []
-    for position, name in enumerate(sorted(names)):
+    for position, name in enumerate(sorted({*map(str, tars), *topology.hosts})):
         why = host_evidence.known_problem(name, clocks)
         root, lead = inbox / f"host-{position}", name == topology.lead
         hosts.append(host_evidence.read(name, tars.get(name), root, why, lead=lead))
     return sorted(hosts, key=lambda h: not h.lead)
 
 
-def _write_files(
-    stage: Path,
-    hosts: Sequence[HostEvidence],
-    run: RunRecord,
-    topology: Topology,
-    references: Mapping[str, Path],
-    clocks: Path | None,
-    redactor: redaction.Redactor,
-    interrupted: str | None,
-    work: Path,
-) -> manifest.Manifest:
-    """Write everything but the manifest to ``stage``, and return the manifest."""
-    host_evidence.merge(hosts, stage)
-    window = host_evidence.merged_window(stage, hosts, _why_no_window(run, hosts, topology.lead))
+def _write_window(
+    stage: Path, hosts: Sequence[HostEvidence], run: RunRecord, lead: str, interrupted: str | None
+) -> list[str]:
+    """Write window.json, and return the reasons why the run ended early, if it did."""
+    refusal = run.refused and f"not started: refused by {run.refused}"
+    window = host_evidence.merged_window(stage, hosts, refusal or _why_no_window(hosts, lead))
     if manifest.ENDED_BY["user"] in (interrupted, window["interrupted"]):
         interrupted, window = _attributed_to_user(interrupted), _attributed_to_user(window)
         for host in hosts:
             host.report = _attributed_to_user(host.report)
     write_object(stage / host_evidence.WINDOW, window)
-    recorded, run = read_object(stage / "fingerprint.json"), _with_offered_rate(run, stage)
-    own = ControllerFiles(str(stage))
-    own.add_run(run, topology, references)
-    for name in (client_events.PLAN, client_events.HISTORY, client_events.FAULTS):
-        if (work / name).is_file():
-            own.copy("client", name, work / name)
-    if clocks is not None:
-        own.add_clocks(clocks)
-    facts = {h.host: h.report["facts"] for h in hosts if h.report.get("facts")}
-    own.document("fingerprint", fingerprint.build(run, topology, stage, facts, recorded))
-    own.document("redaction", redaction.redact_tree(stage, redactor=redactor))
-    broken = {
-        name: problem
-        for name in layout.ROWS
-        if (stage / name).is_file() and (problem := collected.check_rows(stage / name))
-    }
-    collectors = [row for host in hosts for row in host_evidence.collector_rows(host, broken)]
-    collectors += own.rows()
-    interruption = _interruption(interrupted, window, run, redactor)
-    identity = {
+    # An interruption or a lost host comes first, because it made the task fail.
+    reasons = (interrupted, run.failed, window["interrupted"])
+    return [refusal] if refusal else [str(reason) for reason in reasons if reason]
+
+
+def _collector_rows(stage: Path, hosts: Sequence[HostEvidence]) -> list[dict[str, Any]]:
+    """Return the manifest's rows for all hosts. A collector that wrote invalid rows is partial."""
+    present = (stage / name for name in layout.ROWS if (stage / name).is_file())
+    broken = {file.name: problem for file in present if (problem := collected.check_rows(file))}
+    return [row for host in hosts for row in host_evidence.collector_rows(host, broken)]
+
+
+def _identity(
+    run: RunRecord, topology: Topology, hosts: Sequence[HostEvidence], reasons: Iterable[str]
+) -> dict[str, Any]:
+    """Return the manifest's fields about the run. The ``reasons`` say why it ended early."""
+    interruption = "; ".join(dict.fromkeys(" ".join(reason.split()) for reason in reasons))
+    return {
         "bundle_id": run.bundle_id,
         "created": utc_now(),
         "scenario": run.scenario,
@@ -179,10 +173,9 @@ def _write_files(
         "driver": topology.driver,
         "purpose": run.purpose or "target",
         "replay_of": topology.replay_of,
-        "complete": interruption is None and bool(hosts) and all(h.done for h in hosts),
-        "interrupted": interruption,
+        "complete": not interruption and bool(hosts) and all(host.done for host in hosts),
+        "interrupted": interruption[:500] or None,
     }
-    return manifest.build(stage, redactor.document(identity), redactor.document(collectors))
 
 
 def _with_offered_rate(run: RunRecord, stage: Path) -> RunRecord:
@@ -202,34 +195,13 @@ def _attributed_to_user(document: Any) -> Any:
     return json.loads(json.dumps(document).replace(ended_by["controller"], ended_by["user"]))
 
 
-def _why_no_window(run: RunRecord, hosts: Sequence[HostEvidence], sim_host: str) -> str | None:
-    if run.refused:
-        return _refusal(run)
+def _why_no_window(hosts: Sequence[HostEvidence], sim_host: str) -> str | None:
     if any(h.lead for h in hosts):
         return None
     # Semicolons separate reasons, so a single reason must not contain any.
     problems = (host.problem for host in hosts if host.host == sim_host and host.problem)
     why = next(problems, "its collector left no evidence").replace(";", ",")
     return f"{sim_host}, where the simulator ran: {why}"
-
-
-def _refusal(run: RunRecord) -> str:
-    return f"not started: refused by {run.refused}"
-
-
-def _interruption(
-    interrupted: str | None,
-    window: Mapping[str, Any],
-    run: RunRecord,
-    redactor: redaction.Redactor,
-) -> str | None:
-    """Return all reasons why the run ended early, in one line, or None."""
-    # An interruption or a lost host comes first, because it made the task fail.
-    reasons = [interrupted, run.failed, window.get("interrupted")]
-    if run.refused:
-        reasons = [_refusal(run)]
-    texts = [" ".join(redactor.text(str(r)).split()) for r in reasons if r]
-    return "; ".join(dict.fromkeys(texts))[:500] or None
 
 
 def _move_into_place(stage: Path, bundle_dir: Path) -> None:
@@ -287,9 +259,8 @@ class ControllerFiles(Evidence):
         """Write clocks.json if there are readings, and mark it partial if a clock jumped."""
         document = host_clocks.document(folder)
         if document is not None:
-            self.document(
-                "clocks", checked(document, host_clocks.Clocks, "clocks.json", TriageError)
-            )
+            checked(document, host_clocks.Clocks, "clocks.json", TriageError)
+            self.document("clocks", document)
             if text := host_clocks.moved(document):
                 self.tally("clocks").settle("partial", text)
 
@@ -317,11 +288,7 @@ class ControllerFiles(Evidence):
 
 
 def _workload(run: RunRecord) -> dict[str, Any]:
-    workload: dict[str, Any] = {
-        "scenario": run.scenario,
-        **run.workload,
-        "connect_rate": run.connect_rate,
-    }
+    workload = {"scenario": run.scenario, **run.workload, "connect_rate": run.connect_rate}
     if run.env is not None:
         # A replay has the user ids of the recording.
         workload["uid_prefix"] = run.env.get("WK_SIM_UID_PREFIX")
@@ -329,10 +296,8 @@ def _workload(run: RunRecord) -> dict[str, Any]:
 
 
 def _env_text(run: RunRecord) -> str:
-    asked = {
-        name: getattr(run, name)
-        for name in ("scenario", "mode", "driver", "duration", "profile_seconds")
-    }
+    options = ("scenario", "mode", "driver", "duration", "profile_seconds")
+    asked = {name: getattr(run, name) for name in options}
     lines = [f"{k.upper()}={'unknown' if v is None else v}" for k, v in asked.items()]
     workload = run.workload
     simulator = {k: workload[name] for k, name in workloads.VARIABLES.items() if name in workload}

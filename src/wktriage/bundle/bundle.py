@@ -93,17 +93,21 @@ class Bundle(EvidenceFiles):
                 f"{root} is not a bundle, because it has none of {', '.join(_MARKER_FILES)}. "
                 "Pass the directory that contains status.jsonl or manifest.json."
             )
-        bundle: Bundle = cls(root=root, budget=budget or current())
+        bundle = cls(root=root, budget=budget or current())
         bundle._load()
-        if bundle.topology.pasted and bundle.topology.nodes:
-            bundle = StandaloneFiles(root=root, budget=bundle.budget)
-            bundle._load()
         return bundle
+
+    @property
+    def is_standalone(self) -> bool:
+        """Whether the bundle was made from standalone files, and so has no window or workload."""
+        return self.topology.pasted and bool(self.topology.nodes)
 
     @cached_property
     def texts(self) -> list[str]:
         """The standalone text files: logs, stacks or ``pprof -top`` output. Empty for a run."""
-        return []
+        return [
+            f for f in self.files if self.is_standalone and f.startswith(f"{layout.STANDALONE}/")
+        ]
 
     @cached_property
     def execution_traces(self) -> list[str]:
@@ -120,10 +124,11 @@ class Bundle(EvidenceFiles):
     @cached_property
     def _listed(self) -> dict[str, str]:
         """The manifest's hashes by path."""
-        files = [e for e in self._entries("files") if isinstance(e.get("path"), str)]
+        files = [e for e in self.entries("files") if isinstance(e.get("path"), str)]
         return {entry["path"]: str(entry.get("sha256")) for entry in files}
 
-    def _entries(self, key: str) -> list[dict[str, Any]]:
+    def entries(self, key: str) -> list[dict[str, Any]]:
+        """Return the objects in the manifest's list ``key``. Invalid entries are left out."""
         entries = (self.manifest or {}).get(key)
         return [e for e in entries if isinstance(e, dict)] if isinstance(entries, list) else []
 
@@ -156,7 +161,7 @@ class Bundle(EvidenceFiles):
     @cached_property
     def collected(self) -> dict[str, float]:
         """The number of files by collector, for those that ran according to the manifest."""
-        ran = (c for c in self._entries("collectors") if c.get("status") not in _NOT_RUN)
+        ran = (c for c in self.entries("collectors") if c.get("status") not in _NOT_RUN)
         files: dict[str, float] = {}
         for collector in ran:
             name = str(collector.get("name"))
@@ -183,16 +188,15 @@ class Bundle(EvidenceFiles):
         script are expected. A file does not count as missing if an ``.err`` file gives the reason,
         or if it is a scrape of one of the ``silent`` nodes.
         """
+        if self.is_standalone:
+            return 0.0
         collected = self.collected
         keys = [self.metrics_key(node) for node in self.nodes if node not in silent]
         ends = ("",) if self.scraped_once else ("", "-before")
+        scrapes = [f"metrics/{key}{when}.prom" for key in keys for when in ends]
         shares = [
             sum(not (self.exists(f) or self.exists(f"{f}.err")) for f in kind) / len(kind)
-            for kind in (
-                self.expected_rows,
-                [f"metrics/{key}{when}.prom" for key in keys for when in ends],
-            )
-            if kind
+            for kind in filter(None, (self.expected_rows, scrapes))
         ]
         logs = sum(count for name, count in collected.items() if name.startswith("logs-"))
         left = sum(f.startswith("logs/") for f in self.files)
@@ -278,10 +282,8 @@ class Bundle(EvidenceFiles):
     def _load(self) -> None:
         for rel in self.too_large:
             self.problems.append(_shortened(f"{rel} is larger than 2 GiB, so it is ignored"))
-        manifest = self.read_json("manifest.json")
-        if self.exists("manifest.json"):
-            self.manifest = manifest
-            self._ignore_unlisted_files()
+        self.manifest = manifest = self.read_json(layout.MANIFEST)
+        self._ignore_unlisted_files()
         topology = self.topology
         self.driver = self._text(manifest, "driver") or topology.driver or "unknown"
         self.replay_of = self._text(manifest, "replay_of") or topology.replay_of or None
@@ -313,18 +315,12 @@ class Bundle(EvidenceFiles):
 
     def _load_workload(self, manifest: dict[str, Any] | None) -> None:
         workload = self.read_json("config/workload.json")
-        env = self.env
-        self.scenario = (
-            self._text(manifest, "scenario")
-            or self._text(workload, "scenario")
-            or env.get("SCENARIO")
-            or "unknown"
-        )
+        recorded = self._text(manifest, "scenario") or self._text(workload, "scenario")
+        self.scenario = recorded or self.env.get("SCENARIO") or "unknown"
         if workload is not None:
             self.workload = {k: v for k, v in workload.items() if k != "schema_version"}
             return
-        self.workload = plain.workload(self, env)
-        self.workload["scenario"] = self.scenario
+        self.workload = plain.workload(self, self.env) | {"scenario": self.scenario}
         self.inferred.append("workload: from env.txt and the simulator's status")
 
     @cached_property
@@ -349,16 +345,3 @@ class Bundle(EvidenceFiles):
     def _text(source: dict[str, Any] | None, key: str) -> str | None:
         value = (source or {}).get(key)
         return value[:EXCERPT_CAP] if isinstance(value, str) and value else None
-
-
-class StandaloneFiles(Bundle):
-    """Standalone logs, dumps and profiles of one process, without a window or workload."""
-
-    @cached_property
-    def texts(self) -> list[str]:
-        """The standalone text files, in the order in which the user passed them."""
-        return [file for file in self.files if file.startswith(f"{layout.STANDALONE}/")]
-
-    def lost(self, silent: Container[str] = ()) -> float:
-        """Return 0: no file is expected."""
-        return 0.0

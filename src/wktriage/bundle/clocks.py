@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Final, Literal, TypedDict
+from typing import Literal, TypedDict
 
 from wktriage.core.declarations import Amount, Timestamp
 from wktriage.core.json_files import read_object
 from wktriage.core.times import parse_time
 
-SCHEMA_VERSION: Final = 1
 SUFFIX = ".clock.json"
 """Suffix of the file with one host's clock readings."""
 
@@ -65,7 +64,7 @@ def document(folder: Path) -> Clocks | None:
                 "step_s": step(before, after),
             }
         )
-    return {"schema_version": SCHEMA_VERSION, "hosts": hosts} if hosts else None
+    return {"schema_version": 1, "hosts": hosts} if hosts else None
 
 
 def correction(reading: ClockReading | None) -> float:

@@ -9,7 +9,7 @@ from typing import Annotated, Any
 import msgspec
 
 from wktriage.bundle import fingerprint
-from wktriage.bundle.bundle import Bundle, StandaloneFiles
+from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.readers import gate
 from wktriage.core.durations import parse_rate
 from wktriage.core.errors import UsageError
@@ -125,7 +125,7 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
 
     Raises UsageError if one has no fingerprint.
     """
-    if any(isinstance(each, StandaloneFiles) and each.execution_traces for each in (one, other)):
+    if any(each.is_standalone and each.execution_traces for each in (one, other)):
         both = one.execution_traces and other.execution_traces
         return (
             []

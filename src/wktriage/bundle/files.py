@@ -38,8 +38,8 @@ EXCERPT_CAP, OMISSION = 200, " … "
 LINE_CAP = 64 * 1024
 """Bytes kept of one line; the rest of a longer line is dropped."""
 
-_LINES, _BLOCK = 64, 256 * 1024
-"""Lines, or bytes, that are read between two checks of the time budget."""
+_BLOCK = 256 * 1024
+"""The number of bytes that are read between two checks of the time budget."""
 
 Mark = bytes | re.Pattern[bytes]
 """A text or pattern within one line."""
@@ -175,20 +175,7 @@ class EvidenceFiles:
         Stops early at a read error, or when the budget is used up. Known secrets are hidden here,
         because they would not be recognized after a reader has cut or normalized the line.
         """
-        if not self.exists(rel):
-            return
-        with suppress(OSError), private_files.opened(self.root / rel) as handle:
-            number = 0
-            while line := handle.readline(LINE_CAP):
-                if number % _LINES == 0 and self.budget.out_of_time(rel):
-                    return
-                number += 1
-                text = line.rstrip(b"\r\n")
-                while line and not line.endswith(b"\n"):
-                    if self.budget.out_of_time(rel):
-                        return
-                    line = handle.readline(LINE_CAP)
-                yield number, without_input_secrets(text)
+        return self.grep(rel, wants_next=lambda: True)
 
     def grep(
         self, rel: str, *texts: Mark, wants_next: Callable[[], bool] = bool

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import heapq
 import re
+import shutil
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
@@ -78,7 +79,7 @@ def known_problem(host: str, folder: Path | None) -> str | None:
 def read(
     host: str, archive: Path | None, root: Path, why: str | None = None, *, lead: bool = False
 ) -> HostEvidence:
-    """Unpack a host's archive into the new directory ``root``.
+    """Unpack a host's archive, or move a directory of imported files, into ``root``.
 
     ``why`` is the reason for a missing archive, if known. A missing or damaged archive raises no
     error, but is described in the result's ``problem``. ``lead`` says whether the host watched the
@@ -86,6 +87,9 @@ def read(
     """
     root.mkdir(parents=True)
     evidence = HostEvidence(host, root)
+    if archive is not None and archive.is_dir():
+        shutil.move(archive, evidence.evidence)
+        return HostEvidence(host, root, _report_of_import(evidence.evidence), lead=True)
     if archive is None or not archive.is_file():
         evidence.problem = f"nothing could be fetched from this host: {why or 'it had nothing'}"
         return evidence
@@ -108,6 +112,15 @@ def read(
         phase = evidence.state.get("phase", "unknown")
         evidence.problem = f"the collector died in phase {phase}"
     return evidence
+
+
+def _report_of_import(folder: Path) -> dict[str, Any]:
+    """Return a collector's report for imported files, with one row for each kind of file."""
+    by_kind: dict[str, list[str]] = {}
+    for file, _ in sorted(evidence_files.walk(folder)):
+        by_kind.setdefault(file.partition("/")[0].partition(".json")[0], []).append(file)
+    ok = {"status": "ok", "duration_s": 0.0, "error": None}
+    return {"collectors": [{"name": kind, "files": files, **ok} for kind, files in by_kind.items()]}
 
 
 def collector_rows(host: HostEvidence, broken: Mapping[str, str]) -> list[dict[str, Any]]:
@@ -172,12 +185,10 @@ def merged_window(stage: Path, hosts: Sequence[HostEvidence], why: str | None) -
     TriageError.
     """
     lead = next((h for h in hosts if h.lead), None)
-    recorded = read_object(stage / WINDOW) if lead else None
-    if recorded is None or problem(recorded, collected.Window) is not None:
+    document = read_object(stage / WINDOW) if lead else None
+    if document is None or problem(document, collected.Window) is not None:
         asked = number(lead.state.get("window_seconds")) if lead else None
         document = window_document(asked, why or "no window was recorded") | {"interrupted": why}
-    else:
-        document = recorded
     for host in hosts:
         # The lead host's file was already moved to ``stage``, so this adds only the other hosts.
         own = read_object(host.evidence / WINDOW)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import NamedTuple
@@ -117,36 +118,7 @@ def scan(
     if not severe and others:
         severe = others[:1]
     logs.files = [*severe, *(f for f in others if f not in severe)]
-    for rel in severe:
-        _scan_file(bundle, rel, _SEVERE_TEXTS, logs, window, utc_offset, None)
-    seen: set[bytes] = set()
-    for rel in others:
-        texts = _EVENT_TEXTS + (_STDERR_TEXTS if rel.startswith("logs/compose/") else ())
-        _scan_file(bundle, rel, texts, logs, window, utc_offset, seen)
-    return logs
-
-
-def _scan_file(
-    bundle: EvidenceFiles,
-    rel: str,
-    texts: tuple[bytes, ...],
-    logs: NodeLogs,
-    window: tuple[float, float] | None,
-    utc_offset: float,
-    seen: set[bytes] | None,
-) -> None:
-    """Count the lines with one of the texts: severe ones if ``seen`` is None, else the others."""
-    for number, line in bundle.grep(rel, *texts):
-        record = _classify(line)
-        if record.level and (seen is None) != (record.level in SEVERE):
-            continue
-        if seen is not None and record.level:
-            # The compose log repeats the app log; count each line once.
-            text = record.text[:400]
-            if text in seen:
-                continue
-            if len(seen) < _SEEN_CAP:
-                seen.add(text)
+    for rel, number, line, record in _records(bundle, severe, others):
         time = _time(record.stamp)
         if time is not None and record.level:
             time -= utc_offset
@@ -171,6 +143,30 @@ def _scan_file(
                 entry.window_excerpt = excerpt_of(bundle.shown(_text(line)))
                 if rel != entry.file:
                     entry.file, entry.line, entry.excerpt = rel, number, entry.window_excerpt
+    return logs
+
+
+def _records(
+    bundle: EvidenceFiles, severe: list[str], others: list[str]
+) -> Iterator[tuple[str, int, bytes, _Record]]:
+    """Yield the warnings and errors in the files ``severe``, then the events in the ``others``.
+
+    Each item has the file, the line number, the line and its classification.
+    """
+    for rel in severe:
+        for number, line in bundle.grep(rel, *_SEVERE_TEXTS):
+            if (record := _classify(line)).level in ("", *SEVERE):
+                yield rel, number, line, record
+    seen: set[bytes] = set()
+    for rel in others:
+        texts = _EVENT_TEXTS + (_STDERR_TEXTS if rel.startswith("logs/compose/") else ())
+        for number, line in bundle.grep(rel, *texts):
+            record = _classify(line)
+            # The compose log repeats the app log, so each of the logger's lines counts only once.
+            if record.level not in SEVERE and record.text[:400] not in seen:
+                if record.level and len(seen) < _SEEN_CAP:
+                    seen.add(record.text[:400])
+                yield rel, number, line, record
 
 
 def excerpt_of(line: str) -> str:

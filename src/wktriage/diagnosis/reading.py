@@ -9,18 +9,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from wktriage.bundle.bundle import Bundle, StandaloneFiles
+from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import SignalSet
 from wktriage.diagnosis import detectors, signals, standalone
 from wktriage.diagnosis.advice import inputs
 from wktriage.diagnosis.advice.result import Advice, advise, choose_hypothesis
-from wktriage.diagnosis.decision import (
-    breakdown,
-    causes,
-    checks,
-    result,
-    symptom,
-)
+from wktriage.diagnosis.decision import breakdown, causes, checks, result, symptom
 from wktriage.diagnosis.decision.drilldown import Observations
 from wktriage.diagnosis.decision.result import BASELINE, Decision
 from wktriage.diagnosis.findings import comparison, summary
@@ -29,7 +23,7 @@ from wktriage.diagnosis.findings.finding import Finding
 from wktriage.diagnosis.findings.traced import TracedPair
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True)
 class Reading:
     """The results of all steps for one bundle.
 
@@ -60,7 +54,7 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
         paths = compared = since_oldest = None
     observed = _observe(bundle, signal_set, found)
     decision = decide(bundle, observed, paths)
-    if isinstance(bundle, StandaloneFiles):
+    if bundle.is_standalone:
         run = inputs.read_inputs(bundle, signal_set, attached=True)
         hypothesis = standalone.choose_hypothesis(decision)
     else:
@@ -68,19 +62,11 @@ def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
         hypothesis = choose_hypothesis(decision, run, compared)
     if compared and compared.other_code:
         run = replace(run, builds=(compared.base, compared.head))
-    return Reading(
-        decision=decision,
-        advice=advise(decision, run, hypothesis),
-        run=run,
-        compared=compared,
-        since_oldest=since_oldest,
-        paths=paths,
-    )
+    return Reading(decision, advise(decision, run, hypothesis), run, compared, since_oldest, paths)
 
 
 def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) -> Observations:
     """Gather the input of the rules from a bundle's signals and from what detectors found."""
-    is_standalone = isinstance(bundle, StandaloneFiles)
     findings = [finding for finding in found if not finding.changed]
     stages = (bundle.read_json(BASELINE) or {}).get("stages")
     baseline_stages = stages if isinstance(stages, dict) else {}
@@ -90,14 +76,14 @@ def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) ->
         breakdown=breakdown.latency_breakdown(signal_set, baseline_stages),
         signals=signal_set,
         states=causes.states(signal_set),
-        findings=standalone.understood(bundle, findings) if is_standalone else findings,
-        gaps=[] if is_standalone else checks.gaps(bundle, signal_set, success),
+        findings=standalone.understood(bundle, findings) if bundle.is_standalone else findings,
+        gaps=[] if bundle.is_standalone else checks.gaps(bundle, signal_set, success),
         changes=[finding for finding in found if finding.changed],
     )
 
 
 def decide(bundle: Bundle, observed: Observations, paths: TracedPair | None) -> Decision:
     """Return the decision for the run or the standalone files in a bundle."""
-    if isinstance(bundle, StandaloneFiles):
+    if bundle.is_standalone:
         return standalone.decide(bundle, observed, has_traces=paths is not None)
     return result.decide(bundle, observed)

@@ -118,10 +118,8 @@ def lines_read(bundle: Bundle) -> Counter[str]:
     def count() -> Counter[str]:
         kinds = Counter(dict.fromkeys((LOG, STACK, TABLE, BENCHMARK, UNKNOWN), 0))
         for file in bundle.texts:
-            in_stacks, in_table = (
-                traces.read(bundle, file).lines,
-                profiles.table(bundle, file).lines,
-            )
+            in_stacks = traces.read(bundle, file).lines
+            in_table = profiles.table(bundle, file).lines
             for number, line in islice(bundle.lines(file), traces.MAX_PARSED_LINES):
                 if number in in_stacks or number in in_table:
                     kinds[STACK if number in in_stacks else TABLE] += 1

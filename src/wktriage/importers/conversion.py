@@ -4,21 +4,18 @@ from __future__ import annotations
 
 import re
 import shutil
-import tarfile
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
 from typing import Any
 
-from wkcollect.evidence import Evidence
 from wktriage.bundle import layout, plain
 from wktriage.bundle.assembly import assemble
 from wktriage.bundle.files import SIZE_CAP, EvidenceFiles
-from wktriage.bundle.host_evidence import REPORT, STATE, WINDOW, window_document
+from wktriage.bundle.host_evidence import WINDOW, window_document
 from wktriage.bundle.readers import prom
-from wktriage.core import evidence_files
 from wktriage.core.errors import UsageError
 from wktriage.core.json_files import write_object
 from wktriage.core.times import iso
@@ -65,31 +62,18 @@ def from_prometheus(
 
     Raises the same errors as :func:`prometheus.fetch`.
     """
-    bundle = runs_dir / new_bundle_id(SCENARIO)
-    with tempfile.TemporaryDirectory(prefix="wktriage-") as folder:
-        evidence, reference = Path(folder) / "evidence", Path(folder) / "baseline.json"
-        write_object(reference, baseline or {})
-        nodes, selector = prometheus.fetch(server, evidence, start, end)
-        references = {"baseline": reference} if baseline else {}
-        make(
-            bundle,
-            layout.PROMETHEUS,
-            evidence,
-            (start, end),
-            nodes,
-            project=selector,
-            references=references,
-        )
-    return bundle
+    with tempfile.TemporaryDirectory(prefix="wktriage-") as work:
+        nodes, selector = prometheus.fetch(server, Path(work), start, end)
+        if baseline:
+            write_object(Path(work, "references/baseline.json"), baseline)
+        return make(runs_dir, Path(work), (start, end), nodes, project=selector)
 
 
 def from_client_report(clients: Clients, runs_dir: Path) -> Path:
     """Create a bundle in ``runs_dir`` that has only the results of the load generator."""
-    bundle = runs_dir / new_bundle_id(clients.scenario.name)
-    nodes = [*_nodes(clients.addresses[:MOST_NODES] or ["unknown"], {}).values()]
+    nodes = _nodes(clients.addresses[:MOST_NODES] or ["unknown"], {}).values()
     with tempfile.TemporaryDirectory(prefix="wktriage-") as work:
-        make(bundle, layout.LOAD_TOOL, Path(work), clients.window, nodes, clients=clients)
-    return bundle
+        return make(runs_dir, Path(work), clients.window, nodes, clients=clients)
 
 
 def from_load_tool(
@@ -101,9 +85,8 @@ def from_load_tool(
     folder is not the output of a load tool. Raises UsageError if it has several runs or an
     incomplete run.
     """
-    roots = sorted(
-        {end[1] for file in EvidenceFiles(folder).files if (end := _FINAL_SCRAPE.match(file))}
-    )
+    finals = filter(None, map(_FINAL_SCRAPE.match, EvidenceFiles(folder).files))
+    roots = sorted({match[1] for match in finals})
     if not roots:
         return None
     if len(roots) > 1:
@@ -131,9 +114,8 @@ def from_load_tool(
     times: dict[str, float] = {}
     for file, named, ours in found:
         if ours.startswith("metrics/"):
-            scrape = prom.parse(
-                files.read_bytes(file, prom.SCRAPE_CAP) or b"", (*IDENTIFYING, prom.LAST_GC)
-            )
+            data = files.read_bytes(file, prom.SCRAPE_CAP) or b""
+            scrape = prom.parse(data, (*IDENTIFYING, prom.LAST_GC))
             own = next((point for name in IDENTIFYING for point in scrape.points(name)), None)
             collected = scrape.first(prom.LAST_GC)
             if own and own.labels.get("node_id", "")[:9].isdecimal():
@@ -152,17 +134,13 @@ def from_load_tool(
             f"({', '.join(scraped_at[:9])}) were up."
         )
     nodes = _nodes(scraped_at, ids)
-    bundle = runs_dir / new_bundle_id(clients.scenario.name if clients else SCENARIO)
     with tempfile.TemporaryDirectory(prefix="wktriage-") as work:
         for file, named, ours in found:
             if "{ms}" in ours and file not in times:
                 continue
             node = named.get("node", "0")
-            number = (
-                nodes[node].id
-                if node in nodes
-                else int((re.findall("[0-9]{1,9}", node) or ["0"])[-1])
-            )
+            in_name = re.findall("[0-9]{1,9}", node) or ["0"]
+            number = nodes[node].id if node in nodes else int(in_name[-1])
             scraped = round(1000 * times.get(file, 0.0))
             target = Path(work) / ours.format(**named, id=number, ms=scraped)
             target.parent.mkdir(parents=True, exist_ok=True)
@@ -177,16 +155,14 @@ def from_load_tool(
             for knob in knobs.load().values()
             if env.get(name := knob.env.removeprefix("WK_"), "0") != "0"
         }
-        make(
-            bundle,
-            layout.LOAD_TOOL,
+        return make(
+            runs_dir,
             Path(work),
             (before, after),
-            [*nodes.values()],
+            nodes.values(),
             settings=settings,
             clients=clients,
         )
-    return bundle
 
 
 def _nodes(addresses: Sequence[str], ids: Mapping[str, int]) -> dict[str, Node]:
@@ -203,26 +179,27 @@ def _nodes(addresses: Sequence[str], ids: Mapping[str, int]) -> dict[str, Node]:
 
 
 def make(
-    bundle_dir: Path,
-    tool: str,
+    runs_dir: Path,
     evidence: Path,
     window: tuple[float, float],
-    nodes: Sequence[Node],
+    nodes: Iterable[Node],
     *,
     project: str = "",
     settings: Mapping[str, str] | None = None,
-    references: Mapping[str, Path] | None = None,
     clients: Clients | None = None,
     scenario: scenarios.Scenario | None = None,
     code: tuple[str | None, str | None] = (None, None),
-) -> None:
-    """Make a bundle from the files in ``evidence``, which has the layout of a bundle.
+) -> Path:
+    """Move the directory ``evidence``, which has a bundle's layout, into a new bundle.
 
     ``window`` is in epoch seconds, ``project`` names the cluster, ``settings`` are the nodes' WK_
     variables. ``scenario`` has the criteria if there are no ``clients``, ``code`` is the commit
     and the hash of the server's binary. Raises the same errors as :func:`assemble`.
     """
     scenario = clients.scenario if clients else scenario or scenarios.load(SCENARIO)
+    bundle_dir = runs_dir / new_bundle_id(scenario.name)
+    cluster = tuple(sorted(nodes, key=lambda node: node.id))
+    tool = cluster[0].host
     if clients:
         write_object(evidence / "load.json", clients.load)
     run = {
@@ -232,36 +209,15 @@ def make(
         "definition": scenario.as_dict(),
         "workload": dict(clients.workload) if clients else {},
         "node_env": dict(settings or {}),
-        "hosts": [tool],
         "git_revision": code[0],
         "image_digest": code[1],
-        "profile": "none",
         "profile_seconds": 0,
     }
-    cluster = tuple(sorted(nodes, key=lambda node: node.id))
     start, end = window
-    collected = Evidence(str(evidence))
-    for file, _ in evidence_files.walk(evidence):
-        tally = collected.tally(file.partition("/")[0].partition(".json")[0])
-        tally.files.add(file)
-        tally.settle("ok")
-    report = {
-        "schema_version": 1,
-        "host": tool,
-        "lead": True,
-        "facts": {},
-        "collectors": [tally.row(tool) for tally in collected.tallies()],
-    }
     write_object(evidence / WINDOW, window_document(end - start, None, iso(start), iso(end)))
     with tempfile.TemporaryDirectory(prefix="wktriage-") as folder:
         work = Path(folder)
         write_object(work / "run", run)
         Topology(ATTACH, project or tool, None, cluster, None).write(work / "topology")
-        write_object(work / REPORT, report)
-        write_object(work / STATE, {"done": True})
-        with tarfile.open(work / "evidence.tar", "w") as packed:
-            packed.add(evidence, "evidence")
-            for name in (REPORT, STATE):
-                packed.add(work / name, name)
-        tars = {tool: work / "evidence.tar"}
-        assemble(bundle_dir, tars, work / "run", work / "topology", references=references)
+        assemble(bundle_dir, {tool: evidence}, work / "run", work / "topology")
+    return bundle_dir

@@ -26,7 +26,6 @@ from wktriage.core.times import parse_time
 from wktriage.core.topology import api_node
 from wktriage.importers import conversion
 from wktriage.request import scenarios
-from wktriage.request.request import new_bundle_id
 
 SCENARIO = "chat-lifecycle"
 NODE_IDS = (1, 2, 3)
@@ -67,11 +66,8 @@ def find(folder: Path) -> Path | None:
     Bundles that were converted from a gate run are ignored. Raises UsageError for several runs.
     """
     # A converted bundle has the same marker files, so it must be excluded.
-    found = [
-        root
-        for root in roots(EvidenceFiles(folder).files)
-        if not (folder / root / gate.FILE_PROBLEMS).exists()
-    ]
+    marked = roots(EvidenceFiles(folder).files)
+    found = [root for root in marked if not (folder / root / gate.FILE_PROBLEMS).exists()]
     if found[1:]:
         raise UsageError(
             f"The input contains several runs of the gate. Pass one of {', '.join(found[:9])}"
@@ -106,7 +102,8 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
     )
     # With uncommitted changes, line numbers would not match the commit.
     commit = identity.get("source_revision") if identity.get("source_dirty") == "false" else None
-    bundle = runs_dir / new_bundle_id(SCENARIO)
+    code = commit, identity.get("wukongim_binary_sha256")
+    nodes = [api_node(number, layout.LOAD_TOOL, f"node-{number}") for number in NODE_IDS]
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary:
         work = Path(temporary)
         file_problems = _untrusted_files(files, names.values())
@@ -116,16 +113,9 @@ def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
             if files.size(theirs) or theirs not in file_problems.get("damaged", ()):
                 _copy(files, theirs, work / ours)
         write_object(work / gate.in_bundle(gate.FILE_PROBLEMS), file_problems)
-        conversion.make(
-            bundle,
-            layout.LOAD_TOOL,
-            work,
-            (start, end),
-            [api_node(number, layout.LOAD_TOOL, f"node-{number}") for number in NODE_IDS],
-            scenario=_scenario(files),
-            code=(commit, identity.get("wukongim_binary_sha256")),
+        return conversion.make(
+            runs_dir, work, (start, end), nodes, scenario=_scenario(files), code=code
         )
-    return bundle
 
 
 def _scrape_times(files: EvidenceFiles) -> dict[str, float]:

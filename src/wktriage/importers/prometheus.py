@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from itertools import count, pairwise
 from pathlib import Path
 from statistics import median
-from typing import Any, NamedTuple
+from typing import Any
 
 from wktriage.bundle import collected
 from wktriage.bundle.layout import PROMETHEUS
@@ -41,15 +41,8 @@ Scrapes = dict[float, Target | None]
 """Maps each scrape time to the target at which the node responded, or to None if it did not."""
 
 
-class ScrapedCluster(NamedTuple):
-    """The nodes that were exported, and the labels that select them."""
-
-    nodes: list[Node]
-    selector: str
-
-
-def fetch(server: Prometheus, folder: Path, start: float, end: float) -> ScrapedCluster:
-    """Write the data of a window (epoch seconds) to ``folder``.
+def fetch(server: Prometheus, folder: Path, start: float, end: float) -> tuple[list[Node], str]:
+    """Write a window (epoch seconds) to ``folder``, and return the nodes and their label selector.
 
     Raises UsageError unless exactly one cluster matches and has data up to the end of the window.
     Raises InfraError if Prometheus does not respond.
@@ -82,7 +75,7 @@ def fetch(server: Prometheus, folder: Path, start: float, end: float) -> Scraped
     for file, fields in read_mapping(Path(__file__).with_suffix(".yml")).items():
         _write_rows(folder / file, _rows_of_hosts(_rows(server, file, fields, start, end), hosts))
     groups = sorted({target.matchers(prometheus_targets.CLUSTER_LABELS) for target in targets})
-    return ScrapedCluster(nodes, server.selector or " or ".join(groups))
+    return nodes, server.selector or " or ".join(groups)
 
 
 def _interval(targets: Iterable[Target]) -> float:

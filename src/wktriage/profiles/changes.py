@@ -194,10 +194,8 @@ class ProfileDiff:
         # The Bonferroni correction for two-sided tests.
         self._needed_evidence = math.log(2 * max(1, len(self._stacks)) / ALPHA)
         self._unexplained = set(range(len(self._costs)))
-        self._ratio, self._total = (
-            self._usual_ratio(self._unexplained),
-            sum(cost.value for cost in now.costs),
-        )
+        self._ratio = self._usual_ratio(self._unexplained)
+        self._total = sum(cost.value for cost in now.costs)
         found = list(islice(self._search(), MAX_CHANGES))
         self.changes = sorted((self._change(*each) for each in found), key=lambda c: -c.evidence)
 

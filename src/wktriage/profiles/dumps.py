@@ -8,7 +8,6 @@ unknown prefixes don't matter, and other lines may come in between.
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
@@ -190,9 +189,9 @@ class _Stream:
         self._text = (0, b"")  # the last line that was no part of a stack
         self._call, self._call_line = b"", 0
         self._after_blank = self._after_gin = False
-        self._counts: Counter[tuple[str, Frames]] = Counter()
-        self._first_lines: dict[tuple[str, Frames], int] = {}
-        self._minutes: Counter[tuple[str, Frames]] = Counter()
+        self._stacks: dict[
+            tuple[str, Frames], Stack
+        ] = {}  # of the current dump, by state and frames
         self._ids: set[int] = set()
         self._functions: set[bytes] = set()
         self._known: dict[tuple[bytes, bytes], Frame] = {}
@@ -262,11 +261,8 @@ class _Stream:
             return self._entry is not None or self._call_line != number
         # A log line may get in between the lines of a goroutine.
         aside, entry = bool(_ASIDE.match(text)), self._entry
-        inside = (
-            (aside or not self._after_blank)
-            and number <= self.until
-            and not _may_announce_crash(text)
-        )
+        adjacent = (aside or not self._after_blank) and number <= self.until
+        inside = adjacent and not _may_announce_crash(text)
         if entry and entry.state and inside and entry.interruptions < MAX_INTERLEAVED_LINES:
             entry.interruptions += not aside
             return aside
@@ -323,7 +319,7 @@ class _Stream:
         if self._entry is None and function and self._call_line < number <= self._counted:
             self._traces.lines.add(self._call_line)
         self._entry = self._entry or _Entry(number)
-        if self._entry.state and len(self._counts) >= STACKS_CAP:
+        if self._entry.state and len(self._stacks) >= STACKS_CAP:
             self._entry.ignored = True  # with a new frame it is a new stack, and there is no room
         elif len(self._entry.frames) < DEPTH:
             path = _decoded(file)
@@ -362,10 +358,8 @@ class _Stream:
             # The message continues on the next line, which is common for parser errors.
             self._crash = crash._replace(heading=b"%s %s" % (crash.heading, text[:400].strip()))
         if _may_announce_crash(text):
-            self._alarm, self.until = (
-                PrintedCrash("log", text[:4000], number),
-                number + MAX_GAP_LINES,
-            )
+            self._alarm = PrintedCrash("log", text[:4000], number)
+            self.until = number + MAX_GAP_LINES
 
     def _end_stack(self) -> None:
         entry, self._entry, self._after_gin = self._entry, None, False
@@ -409,21 +403,18 @@ class _Stream:
             return None
         if self._unnamed and not line and _may_announce_crash(self._unnamed._text[1]):
             line, text = self._unnamed._text
-        near = line and 0 <= entry.line - line <= 2
-        return (
-            PrintedCrash("log", text, line, frames)
-            if near
-            else PrintedCrash("log", b"", entry.line, frames)
-        )
+        if line and 0 <= entry.line - line <= 2:
+            return PrintedCrash("log", text, line, frames)
+        return PrintedCrash("log", b"", entry.line, frames)
 
     def _count(self, entry: _Entry, frames: Frames) -> None:
         if entry.state == "running" and any(f.function == _DUMPS_ITSELF for f in frames[:3]):
             self._end_dump()
         key, self._alarm = (entry.state, frames), None
-        if key in self._counts or len(self._counts) < STACKS_CAP:
-            self._counts[key] += entry.count
-            self._first_lines.setdefault(key, entry.line)
-            self._minutes[key] = max(self._minutes[key], entry.minutes)
+        if key in self._stacks or len(self._stacks) < STACKS_CAP:
+            old = self._stacks.get(key) or Stack(frames, 0, entry.state, entry.line)
+            minutes = max(old.minutes, entry.minutes)
+            self._stacks[key] = Stack(frames, old.value + entry.count, old.state, old.line, minutes)
 
     def _end_crash(self) -> None:
         self._end_stack()
@@ -431,17 +422,11 @@ class _Stream:
         self._crash = self._alarm = None
 
     def _end_dump(self) -> None:
-        if self._counts:
-            lines, minutes = self._first_lines, self._minutes
-            dump = [
-                Stack(key[1], n, key[0], lines[key], minutes[key])
-                for key, n in self._counts.items()
-            ]
-            self.dumps.append(Profile(stacks.with_main_module(dump)))
+        if self._stacks:
+            self.dumps.append(Profile(stacks.with_main_module(list(self._stacks.values()))))
             # Always keep the first dump, because growth is measured against it.
             del self.dumps[1 : 1 + max(0, len(self.dumps) - DUMPS_CAP)]
-        self._counts, self._first_lines, self._ids = Counter(), {}, set()
-        self._minutes.clear()
+        self._stacks, self._ids = {}, set()
 
 
 def _is_bystander(entry: _Entry, message: bytes) -> bool:

@@ -99,10 +99,8 @@ def parse(data: bytes) -> Any:
         message = _profile_class().FromString(data)
     except DecodeError as error:
         raise ValueError("not a valid profile") from error
-    if (
-        max(map(len, (message.sample, message.location, message.function, message.string_table)))
-        > _ENTRIES_CAP
-    ):
+    tables = message.sample, message.location, message.function, message.string_table
+    if max(map(len, tables)) > _ENTRIES_CAP:
         raise ValueError("more entries than any real profile has")
     return message
 

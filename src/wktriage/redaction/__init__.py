@@ -28,27 +28,12 @@ from msgspec import Meta
 
 from wktriage.core import evidence_files, private_files
 from wktriage.core.declarations import Count
-from wktriage.core.text import HIDDEN
+from wktriage.core.text import HIDDEN as HIDDEN
 from wktriage.profiles import execution_trace, pprof
 from wktriage.redaction import configuration, detection, vocabulary
-from wktriage.redaction.configuration import is_configuration
-from wktriage.redaction.redactor import INPUT_SECRETS, NUMERALS, SERIES, Redactor
-
-__all__ = [
-    "CONFIGS_CAP",
-    "CONFIG_CAP",
-    "HIDDEN",
-    "Redactor",
-    "input_scope",
-    "is_configuration",
-    "learn",
-    "learn_input",
-    "redact_output",
-    "redact_sentence",
-    "redact_text",
-    "redact_tree",
-    "without_input_secrets",
-]
+from wktriage.redaction.configuration import is_configuration as is_configuration
+from wktriage.redaction.redactor import INPUT_SECRETS, NUMERALS, SERIES
+from wktriage.redaction.redactor import Redactor as Redactor
 
 SCHEMA_VERSION: Final = 1
 FILE_CAP = 256 << 20

@@ -38,46 +38,39 @@ def write_all(
     *,
     source: SourceCode = NO_SOURCE,
     reference: Bundle | None = None,
+    summary: str | None = None,
 ) -> None:
-    """Do :func:`write_summary`, then :func:`write_page`."""
-    write_summary(bundle, verdict, out, cases, source=source)
-    write_page(bundle, verdict, out, cases, source=source, reference=reference)
+    """Write summary.md and then report.html into ``out``.
 
-
-def write_summary(
-    bundle: Bundle,
-    verdict: Verdict,
-    out: Path,
-    cases: Sequence[CaseLink] = (),
-    *,
-    source: SourceCode = NO_SOURCE,
-    text: str | None = None,
-) -> None:
-    """Write summary.md into ``out``, and keep the ``source`` there for later reports.
-
-    ``cases`` are the cases to link to; ``text`` is a summary that is rendered already. Without a
-    ``source``, that of the earlier reports in ``out`` is shown. Raises UsageError or InfraError
-    when a file cannot be written.
+    ``cases`` are the cases to link to. The ``source`` is saved in ``out``, where later reports
+    without a source find it. Profiles are compared with ``reference``. ``summary`` replaces the
+    standard text of summary.md. Raises UsageError or InfraError if a file cannot be written.
     """
     if source.lookups:
         save(out, bundle, verdict, source)
-    if text is None:
-        text = _summary(bundle, verdict, cases, _or_saved(source, out, bundle, verdict))
-    _write(out / SUMMARY, text)
+    elif (saved := load(out, bundle, verdict)).lookups:
+        source = saved
+    if summary is None:
+        summary = _render(SUMMARY, bundle, verdict, cases, source)
+    _write(out / SUMMARY, summary)
+    _write(out / PAGE, _render(PAGE, bundle, verdict, cases, source, reference))
 
 
-def write_page(
+def _render(
+    name: str,
     bundle: Bundle,
     verdict: Verdict,
-    out: Path,
-    cases: Sequence[CaseLink] = (),
-    *,
-    source: SourceCode = NO_SOURCE,
+    cases: Sequence[CaseLink],
+    source: SourceCode,
     reference: Bundle | None = None,
-) -> None:
-    """Write report.html like :func:`write_summary`. Profiles are compared with ``reference``."""
-    source = _or_saved(source, out, bundle, verdict)
-    _write(out / PAGE, _page(bundle, verdict, cases, source, reference))
+) -> str:
+    # Imported late, because commands that only print need no templates, plots or flame graphs.
+    from wktriage.report import summary
+    from wktriage.report.html import page
+
+    if name == PAGE:
+        return page.render(bundle, verdict, cases, source, reference)
+    return summary.render(verdict, cases, (bundle.manifest or {}).get(LEFT), source=source)
 
 
 def written_here(report: Path) -> bool:
@@ -107,36 +100,9 @@ def altered(bundle: Bundle, verdict: Verdict) -> list[str]:
         untrusted = {
             name: data
             for name, data in untrusted.items()
-            if data != _encoded((_page if name == PAGE else _summary)(bundle, verdict, (), source))
+            if data != _encoded(_render(name, bundle, verdict, (), source))
         }
     return list(untrusted)
-
-
-def _or_saved(source: SourceCode, out: Path, bundle: Bundle, verdict: Verdict) -> SourceCode:
-    saved = source if source.lookups else load(out, bundle, verdict)
-    return saved if saved.lookups else source
-
-
-def _summary(
-    bundle: Bundle, verdict: Verdict, cases: Sequence[CaseLink], source: SourceCode
-) -> str:
-    # Imported late: commands that only print do not need templates.
-    from wktriage.report import summary
-
-    return summary.render(verdict, cases, (bundle.manifest or {}).get(LEFT), source=source)
-
-
-def _page(
-    bundle: Bundle,
-    verdict: Verdict,
-    cases: Sequence[CaseLink],
-    source: SourceCode,
-    reference: Bundle | None = None,
-) -> str:
-    # Imported late: nothing else needs plots and flame graphs.
-    from wktriage.report.html import page
-
-    return page.render(bundle, verdict, cases, source, reference)
 
 
 def _encoded(text: str) -> bytes:

@@ -11,6 +11,7 @@ import tempfile
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
+from operator import itemgetter
 from pathlib import Path
 
 from wktriage import redaction
@@ -24,6 +25,7 @@ from wktriage.diagnosis.findings.summary import OLDEST_REFERENCE, REFERENCE
 from wktriage.diagnosis.text import clean, counted
 from wktriage.redaction import pseudonyms
 from wktriage.report import source, write_all
+from wktriage.verdict import queries
 from wktriage.verdict.classification import analyze
 
 _LEVEL = 6
@@ -57,9 +59,8 @@ def described(files: Sequence[str]) -> list[str]:
     """Return a line for each kind of file in an archive, and for each file of no known kind."""
     kinds = defaultdict(list)
     for file in files:
-        kinds[next((k for k, paths in _KINDS.items() if re.fullmatch(paths, file)), "")].append(
-            file
-        )
+        kind = next((kind for kind, paths in _KINDS.items() if re.fullmatch(paths, file)), "")
+        kinds[kind].append(file)
     lines = [f"{kind} ({counted(len(kinds[kind]), 'file')})" for kind in _KINDS if kind in kinds]
     return [*lines, *(f"another file: {clean(file)}" for file in kinds[""])]
 
@@ -114,11 +115,8 @@ def write(
 
 def _copy(bundle: Bundle, root: Path) -> list[str]:
     # Reports in a folder of the bundle (classify --out) have source lines, too.
-    files = [
-        f
-        for f in bundle.files
-        if "/." not in f"/{f}" and Path(f).name not in evidence_files.DERIVED
-    ]
+    visible = (file for file in bundle.files if "/." not in f"/{file}")
+    files = [file for file in visible if Path(file).name not in evidence_files.DERIVED]
     for file in files:
         private_files.directory((root / file).parent)
         with private_files.opened(bundle.root / file) as data, (root / file).open("wb") as out:
@@ -162,19 +160,9 @@ def _content(root: Path, file: str) -> bytes:
 
 def _conclusion(verdict: Verdict) -> list[object]:
     """Return a verdict without its texts and citations, which may quote ids."""
-    return [
-        verdict["category"],
-        verdict["component"],
-        verdict["nodes"],
-        verdict["confidence"],
-        verdict["since"],
-        [cause["element"] for cause in verdict["causes"] if cause["result"] == "cause"],
-        [
-            (place["file"], place["line"])
-            for place in verdict["code_locations"]
-            if place["is_cause"]
-        ],
-    ]
+    result = itemgetter("category", "component", "nodes", "confidence", "since")(verdict)
+    cause, code = queries.known_cause(verdict), queries.cause(verdict)
+    return [result, cause and cause["element"], code and (code["file"], code["line"])]
 
 
 def _packed(root: Path) -> bytes:

@@ -21,6 +21,7 @@ from typing import Annotated, NamedTuple
 import msgspec
 
 from wktriage.bundle.bundle import Bundle
+from wktriage.bundle.comparability import at, build_of
 from wktriage.bundle.logs import innermost_error
 from wktriage.core import git, private_files
 from wktriage.core.errors import TriageError, UsageError
@@ -159,7 +160,16 @@ def look_up(
     if not sites:
         return NO_SOURCE
     try:
-        return _read(bundle, sites, checkout, revision, changes)
+        recorded = build_of(bundle).commit
+        try:
+            commit = git.resolve(checkout, revision or recorded or "")
+        except UsageError:
+            return _without_revision(sites, checkout, recorded)
+        tree = _Tree(checkout, commit, {} if revision else _uncommitted(bundle))
+        note = f"Read at {commit[:12]}, the revision that {'you named' if revision else 'ran'}."
+        if tree.uncommitted:
+            note += " The run also had uncommitted changes."
+        return SourceCode(note, [tree.look_up(site) for site in sites], _edits(tree, changes))
     except (TriageError, OSError) as error:
         return SourceCode(f"The checkout could not be read: {clean(error)}")
 
@@ -184,35 +194,21 @@ def _identity(bundle: Bundle, verdict: Verdict) -> str:
     return hashlib.sha256(ascii((bundle.bundle_id, sites, reference)).encode()).hexdigest()
 
 
-def _read(
-    bundle: Bundle,
-    sites: Sequence[WantedLine],
-    checkout: Path,
-    revision: str | None,
-    changes: Changes | None,
+def _without_revision(
+    sites: Sequence[WantedLine], checkout: Path, recorded: str | None
 ) -> SourceCode:
-    state = bundle.read_text("git.txt") or ""
-    recorded = re.search(r"^[0-9a-f]{40}$", state, re.MULTILINE)
-    try:
-        commit = git.resolve(checkout, revision or (recorded[0] if recorded else ""))
-    except UsageError:
-        # Line numbers mean nothing in another revision, but the text of an error rarely changes.
-        head = _Tree(checkout, git.resolve(checkout, "HEAD"), {})
-        found = [Lookup(origins=head.origins(site)) for site in sites]
-        note = "The run did not record its revision. Pass it with classify --revision."
-        if recorded:
-            note = (
-                f"The checkout does not have {recorded[0][:12]}, the revision that ran. Fetch it, "
-                "or pass an equivalent revision with classify --revision."
-            )
-        if any(lookup.origins for lookup in found):
-            note += f" The error was looked up at HEAD ({head.commit[:12]}) instead."
-        return SourceCode(note, found)
-    tree = _Tree(checkout, commit, {} if revision else _uncommitted(bundle, state))
-    note = f"Read at {commit[:12]}, the revision that {'you named' if revision else 'ran'}."
-    if tree.uncommitted:
-        note += " The run also had uncommitted changes."
-    return SourceCode(note, [tree.look_up(site) for site in sites], _edits(tree, changes))
+    """Look up only errors, at HEAD. Their texts rarely change, whereas line numbers do."""
+    head = _Tree(checkout, git.resolve(checkout, "HEAD"), {})
+    found = [Lookup(origins=head.origins(site)) for site in sites]
+    note = "The run did not record its revision. Pass it with classify --revision."
+    if recorded:
+        note = (
+            f"The checkout does not have {recorded[:12]}, the revision that ran. Fetch it, "
+            "or pass an equivalent revision with classify --revision."
+        )
+    if any(lookup.origins for lookup in found):
+        note += f" The error was looked up at HEAD ({head.commit[:12]}) instead."
+    return SourceCode(note, found)
 
 
 def _edits(now: _Tree, changes: Changes | None) -> list[Edit]:
@@ -253,11 +249,10 @@ def _name_of(function: str) -> _Name:
     return whole.package.removeprefix(MODULE), *re.findall(r"\w+", whole.name)[1:]
 
 
-def _uncommitted(bundle: Bundle, state: str) -> dict[str, object]:
+def _uncommitted(bundle: Bundle) -> dict[str, object]:
     """Return the Go files that had uncommitted changes, with their sha256 if it was recorded."""
-    derived = (bundle.read_json("fingerprint.json") or {}).get("derived")
-    hashes = derived.get("changed_files") if isinstance(derived, dict) else None
-    files = [word for word in state.split() if word.endswith(".go")]
+    hashes = at(bundle.read_json("fingerprint.json") or {}, "derived.changed_files")
+    files = [word for word in (bundle.read_text("git.txt") or "").split() if word.endswith(".go")]
     return {file: hashes.get(file) if isinstance(hashes, dict) else None for file in files}
 
 

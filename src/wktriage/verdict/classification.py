@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from wktriage.bundle.bundle import Bundle, StandaloneFiles
+from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation, SignalSet
 from wktriage.core.times import parse_time
 from wktriage.diagnosis import signals
@@ -47,7 +47,7 @@ def analyze(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
         not_before = None
     success = symptom.all_criteria(signal_set, inputs.scenario_of(bundle).success)
     locations = explanation.code_locations(decision)
-    if isinstance(bundle, StandaloneFiles):
+    if bundle.is_standalone:
         asked, unknown, answer = [], [], standalone.answer(reading, proposed)
     else:
         asked = criteria(success, signal_set, signals.catalogue())
@@ -103,7 +103,7 @@ def analyze(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
     }
     if client := explanation.client_result(decision):
         verdict["client"] = client
-    if not isinstance(bundle, StandaloneFiles) and not signal_set.value("fault_took_effect"):
+    if not bundle.is_standalone and not signal_set.value("fault_took_effect"):
         verdict["deliveries"] = deliveries.document(bundle)
     verdict = gate.with_answer(verdict, diagnosis, bundle, reference)
     plain: Verdict = _plain(verdict)

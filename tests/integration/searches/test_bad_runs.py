@@ -85,7 +85,7 @@ def _verify_fix(lab: Lab, _: object) -> tuple[Lab, dict[str, Any]]:
 
 
 def _scale(lab: Lab, _: object) -> tuple[Lab, dict[str, Any]]:
-    lab.monkeypatch.setattr(window, "METERS", ())
+    lab.monkeypatch.setattr(window, "UNITS", {})
     growthlab.Cluster(lab)
     return lab, {"along": "members"}
 

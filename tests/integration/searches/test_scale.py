@@ -46,8 +46,8 @@ def scans_every_second(load: Load) -> Work:
 @pytest.fixture
 def cluster(lab: Lab) -> Cluster:
     """Return a cluster without profiles, of which only counts and counters are fitted."""
-    counters = [meter for meter in window.METERS if meter.kind in ("calls", "commits")]
-    lab.monkeypatch.setattr(window, "METERS", counters)
+    counters = {kind: window.UNITS[kind] for kind in ("calls", "commits")}
+    lab.monkeypatch.setattr(window, "UNITS", counters)
     return Cluster(lab)
 
 

@@ -15,7 +15,7 @@ from wktriage.bundle import logs
 from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.decision.breakdown import STAGES
 from wktriage.report import rendering
-from wktriage.report.html import evidence, page, plots
+from wktriage.report.html import page, plots
 from wktriage.report.text import breakdown
 from wktriage.verdict.classification import analyze
 
@@ -55,13 +55,12 @@ def test_files_say_whether_they_are_what_the_manifest_lists(tmp_path: Path) -> N
     ]
     (where / "manifest.json").write_text(json.dumps({"files": entries, "collectors": ["x", {}]}))
     (where / "metrics" / "node1.prom.err").write_text("timed out\n")
-    found = {f["path"]: (f["met"], f["status"]) for f in evidence.files(Bundle.open(where))}
-    assert found["window.json"] == ("yes", "as listed")
-    assert found["topology.json"] == ("no", "differs from the manifest")
-    assert found["gone.json"] == ("no", "missing")
-    assert found["metrics/node1.prom.err"] == ("unknown", "not fetched: timed out")
-    assert found["health.jsonl"] == ("no", "not in the manifest, not used")
-    assert "differs from the manifest" in rendered(where)
+    listed = (
+        rendered(where).partition("differ from the manifest</summary>")[2].partition("</ul>")[0]
+    )
+    for problem in ("topology.json", "gone.json", "health.jsonl", "timed out"):
+        assert problem in listed
+    assert "window.json" not in listed
 
 
 def test_figures_of_a_plot_are_there_as_text() -> None:

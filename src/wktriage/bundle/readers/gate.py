@@ -360,11 +360,9 @@ class GateRun:
         over = self._counted_over_limit(operation, percentile)
         if over is None and least == most:
             over = least
-        return (
-            over / max(1, observed.count)
-            if over is not None and least <= over <= observed.count
-            else None
-        )
+        if over is None or not least <= over <= observed.count:
+            return None
+        return over / max(1, observed.count)
 
     def _counted_over_limit(self, operation: Operation, percentile: str) -> int | None:
         """Return the gate's own count of the operations above a limit, if it keeps one."""
@@ -454,16 +452,12 @@ def typed(document: object, kind: type[_Document]) -> _Document | None:
 
 def _first_and_last_cut(bundle: EvidenceFiles) -> list[Cut]:
     ends: list[Cut] = []
-    for cut in _cuts(bundle):
-        ends = [cut] if cut.kind == "qualification" else [*ends[:1], cut]
-    return ends
-
-
-def _cuts(bundle: EvidenceFiles) -> Iterator[Cut]:
     for number, line in bundle.grep(in_bundle(COORDINATOR_LOG), b"worker_status_cut"):
         logged = typed(parse_object(line), _LoggedCut)
         if logged and (time := parse_time(logged.at)):
-            yield Cut(number, time, logged.cut, logged.messages, logged.hot_latency)
+            cut = Cut(number, time, logged.cut, logged.messages, logged.hot_latency)
+            ends = [cut] if cut.kind == "qualification" else [*ends[:1], cut]
+    return ends
 
 
 def _ending(bundle: EvidenceFiles) -> Ending | None:

@@ -6,13 +6,16 @@ import re
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import cache, lru_cache
+from functools import lru_cache
 from typing import TypeVar
+
+from msgspec import Struct
 
 from wkcollect import kernel
 from wktriage.bundle.files import EvidenceFiles
 from wktriage.bundle.readers import container_stats, topology
 from wktriage.bundle.readers.jsonl import Row, number, rows
+from wktriage.core.declarations import salvage
 
 T = TypeVar("T")
 SIM = "wk-sim"
@@ -21,19 +24,18 @@ _NAME_CAP = 128
 """Characters that are used of a container's name."""
 
 
-@dataclass(frozen=True)
-class UsageSample:
+class UsageSample(Struct, frozen=True):
     """One sample. ``cpu_cores`` is the mean since the previous sample (None when unknown).
 
     ``counters`` are totals from Linux, by their names in the rows.
     """
 
-    time: float
-    line: int
-    cpu_cores: float | None
-    memory: float | None
-    memory_limit: float | None
-    state: str | None
+    time: float = 0.0
+    line: int = 0
+    cpu_cores: float | None = None
+    memory: float | None = None
+    memory_limit: float | None = None
+    state: str | None = None
     cpu_limit: float | None = None
     cpu_limited: bool | None = None
     periods: float | None = None
@@ -42,7 +44,7 @@ class UsageSample:
     oom_killed: bool | None = None
     restart_count: int | None = None
     exit_code: int | None = None
-    counters: Mapping[str, float] = field(default_factory=dict)
+    counters: dict[str, float] = {}
 
 
 @dataclass
@@ -171,39 +173,21 @@ def _of_project(
 
 
 def _sample(row: Row, cores: float | None) -> UsageSample:
-    return UsageSample(
-        time=row.time or 0.0,
-        line=row.line,
-        cpu_cores=cores,
-        memory=number(row.data.get("memory_bytes")),
-        memory_limit=number(row.data.get("memory_limit_bytes")),
-        state=_typed_column(str, row, "state"),
-        cpu_limit=number(row.data.get("cpu_limit_cores")),
-        cpu_limited=_typed_column(bool, row, "cpu_limited"),
-        periods=number(row.data.get("periods")),
-        throttled_periods=number(row.data.get("throttled_periods")),
-        started_at=_typed_column(str, row, "started_at"),
-        oom_killed=_typed_column(bool, row, "oom_killed"),
-        restart_count=_typed_column(int, row, "restart_count"),
-        exit_code=_typed_column(int, row, "exit_code"),
-        counters=_counters(row),
-    )
+    """Convert a row of resources.jsonl. Other fields have the same name as their column."""
+    fields = {
+        "time": row.time,
+        "line": row.line,
+        "cpu_cores": cores,
+        "memory": row.data.get("memory_bytes"),
+        "memory_limit": row.data.get("memory_limit_bytes"),
+        "cpu_limit": row.data.get("cpu_limit_cores"),
+        "counters": _counters(row.data.get("kernel")),
+    }
+    return salvage(row.data | fields, UsageSample)
 
 
-def _typed_column(kind: type[T], row: Row, column: str) -> T | None:
-    value = row.data.get(column)
-    return value if isinstance(value, kind) else None
-
-
-@cache
-def _counter_names() -> dict[str, str]:
-    """Return the names of known counters. Others are ignored: they could fill the memory."""
-    return {name: name for name in kernel.NAMES}
-
-
-def _counters(row: Row) -> dict[str, float]:
-    """Return the counters of a row. Every fifth row has them."""
-    values = _typed_column(dict, row, "kernel") or {}
-    # Use the type's strings for the names, so that they are in memory only once.
-    known = ((_counter_names().get(k), number(v)) for k, v in values.items())
-    return {name: value for name, value in known if name is not None and value is not None}
+def _counters(values: object) -> dict[str, float]:
+    """Return the known kernel counters. Others are ignored, because they could fill the memory."""
+    if not isinstance(values, dict):
+        return {}
+    return {name: n for name in kernel.NAMES if (n := number(values.get(name))) is not None}

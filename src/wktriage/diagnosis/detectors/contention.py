@@ -40,7 +40,7 @@ class DelayInTable(Fact, frozen=True):
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield the call sites of the latest mutex profile, then those of the latest block profile."""
     bundle = evidence.bundle
-    for recorded in profiles.read(bundle).values() if bundle.topology.pasted else ():
+    for recorded in profiles.read(bundle).values() if bundle.is_standalone else ():
         latest = {_is_of_mutexes(s): s for s in recorded.delays if s.profile.total > 0}
         for holds in sorted(latest, reverse=True):
             yield from _call_sites(bundle, latest[holds], holds=holds)

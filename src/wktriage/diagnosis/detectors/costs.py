@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import replace
 
 from wktriage.bundle import profiles
@@ -17,6 +17,7 @@ from wktriage.diagnosis.findings.evidence import (
 )
 from wktriage.diagnosis.findings.finding import MIN_CAUSE_SHARE, Fact, Finding, Gain, Proof
 from wktriage.diagnosis.findings.ranking import LEAST_GAIN, LISTED_PER_KIND, ranked, stands_out
+from wktriage.diagnosis.findings.summary import BUDGETS, COSTS
 from wktriage.profiles import consumers, pprof
 from wktriage.profiles.consumers import DOMINANT_SHARE, Consumer
 from wktriage.profiles.stacks import Frame
@@ -86,17 +87,10 @@ def _table_findings(bundle: Bundle, file: str) -> Iterator[Finding]:
         share = row.cum if calls else row.flat
         # The largest entry is attributed to the program's own function.
         most = max(share, largest[0].flat) if row in first else share
+        gain = None if kind == "heap" else Gain(BUDGETS[COSTS[kind]], most)
         if share:
-            yield Finding(
-                kind,
-                row.frame,
-                share,
-                (Consumes(calls),),
-                (bundle.cite(file, line=row.line),),
-                gain=None
-                if kind == "heap"
-                else Gain("cpu_time" if kind == "cpu" else "allocated_bytes", most),
-            )
+            cited = (bundle.cite(file, line=row.line),)
+            yield Finding(kind, row.frame, share, (Consumes(calls),), cited, gain=gain)
 
 
 def _consumers(cost: ClusterProfile, allocated: ClusterProfile) -> list[Consumer]:
@@ -130,11 +124,8 @@ def _caller(evidence: Evidence, cost: ClusterProfile, callee: Finding) -> Iterat
     """
     name = callee.frame.declaration
     for caller in cost.with_helpers.values():
-        if (
-            caller.callees.get(name, 0)
-            >= DOMINANT_SHARE * max(caller.value, cost.with_helpers[name].value)
-            > 0
-        ):
+        in_callee = caller.callees.get(name, 0)
+        if in_callee >= DOMINANT_SHARE * max(caller.value, cost.with_helpers[name].value) > 0:
             found = _finding(evidence, cost, caller, [])
             # Calling the callee less often saves at most the callee's cost.
             yield replace(
@@ -170,11 +161,8 @@ def _finding(
     frame, value = consumer.frame, sum(each.value for each in (consumer, *siblings))
     nodes = evidence.affected(consumer.nodes)
     # A small function is missing on some nodes by chance.
-    if (
-        siblings
-        or cost.kind == "heap"
-        or value < LEAST_GAIN * sum(cost.totals.get(node, 0) for node in nodes)
-    ):
+    is_small = value < LEAST_GAIN * sum(cost.totals.get(node, 0) for node in nodes)
+    if siblings or cost.kind == "heap" or is_small:
         nodes = ()
     share = min(1.0, value / sum(cost.totals[node] for node in nodes or cost.totals))
     per_message = cost.per_message(value, evidence.rate)
@@ -185,7 +173,8 @@ def _finding(
         cost.seconds <= 0,
     )
     proof = Proof.NONE
-    gain = _gain(usage(evidence.bundle), cost, consumer, value, share, per_message)
+    samples = _samples(evidence.bundle, cost, frame.declaration, value)
+    gain = None if samples is None else Gain(BUDGETS[COSTS[cost.kind]], share, per_message, samples)
     if cost.kind == "cpu" and gain and gain.sure >= MIN_CAUSE_SHARE and not siblings:
         on_one_core = 0 < BUSY_CORE_SHARE * cost.seconds * 1e9 <= max(consumer.nodes.values())
         delays = bool(
@@ -208,26 +197,17 @@ def _finding(
     )
 
 
-def _gain(
-    costs: Mapping[CostKind, ClusterProfile],
-    cost: ClusterProfile,
-    consumer: Consumer,
-    value: float,
-    share: float,
-    per_message: float | None,
-) -> Gain | None:
-    """Return what removing a function's cost would save, with the number of samples behind it.
+def _samples(bundle: Bundle, cost: ClusterProfile, function: str, value: float) -> float | None:
+    """Return the number of profiler samples behind a function's cost, which is ``value``.
 
-    None for live heap, and for allocations that include the start of the process.
+    The result is None if a fix saves nothing per message. That applies to the live heap, and to
+    allocations that include the start of the process.
     """
     if cost.kind == "cpu":
-        return Gain("cpu_time", share, per_message, value / pprof.CPU_PERIOD)
-    # A profile that covers the whole uptime also contains the allocations of the startup.
+        return value / pprof.CPU_PERIOD
     if cost.kind == "heap" or cost.seconds <= 0:
         return None
     # Go samples by bytes, so one sample of a small object represents thousands of allocations.
-    period = max(s.profile.period for s in cost.sources.values()) or pprof.DEFAULT_PERIOD
-    if cost.kind == "allocated_bytes":
-        return Gain("allocated_bytes", share, per_message, value / period)
-    sizes = costs["allocated_bytes"].with_helpers.get(consumer.frame.declaration, Consumer())
-    return Gain("allocations", share, per_message, sizes.value / period)
+    if cost.kind == "allocations":
+        value = usage(bundle)["allocated_bytes"].with_helpers.get(function, Consumer()).value
+    return value / (max(s.profile.period for s in cost.sources.values()) or pprof.DEFAULT_PERIOD)

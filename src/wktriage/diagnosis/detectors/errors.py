@@ -9,10 +9,7 @@ from collections.abc import Iterator
 from wktriage.bundle import log_messages, logs, traces
 from wktriage.bundle.bundle import Bundle
 from wktriage.bundle.logs import Template
-from wktriage.diagnosis.findings.evidence import (
-    MAX_CITATIONS,
-    Evidence,
-)
+from wktriage.diagnosis.findings.evidence import MAX_CITATIONS, Evidence
 from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, Proof
 from wktriage.diagnosis.signals import Context
 from wktriage.diagnosis.signals.plain import SLOW_S
@@ -82,10 +79,8 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
         file, _, line = site.rpartition(":")
         times = count / (failures or logged)
         # An error that is logged far more often than messages fail comes from something else.
-        share, error = (
-            min(1.0, times, MAX_LOGS_PER_FAILURE / times),
-            clean(bundle.shown(error), 200),
-        )
+        share = min(1.0, times, MAX_LOGS_PER_FAILURE / times)
+        error = clean(bundle.shown(error), 200)
         explains = not _CONSEQUENCE.search(error) and (failures or not bundle.window)
         cited = list(sites[site].values())[:MAX_CITATIONS]
         yield Finding(

@@ -13,10 +13,7 @@ from itertools import takewhile
 
 from wktriage.bundle import profiles
 from wktriage.bundle.profiles import Source
-from wktriage.diagnosis.findings.evidence import (
-    Evidence,
-    cite_function,
-)
+from wktriage.diagnosis.findings.evidence import Evidence, cite_function
 from wktriage.diagnosis.findings.finding import Fact, Finding, Gain, Proof
 from wktriage.diagnosis.signals.metrics import ACTIVE, HEAP, Metrics
 from wktriage.diagnosis.signals.trend import Trend
@@ -105,9 +102,8 @@ def _exceeds_noise(before: float, after: float, evidence: Evidence) -> bool:
 
     The result is false while messages are slow, because waiting messages also raise the count.
     """
-    return not evidence.is_slow and after - before > MIN_SIGMAS * math.sqrt(
-        max(0.0, before + after)
-    )
+    deviation = math.sqrt(max(0.0, before + after))
+    return not evidence.is_slow and after - before > MIN_SIGMAS * deviation
 
 
 def span(samples: Sequence[Source]) -> float:
@@ -167,16 +163,11 @@ def _large_goroutine_groups(evidence: Evidence) -> Iterator[Finding]:
             consumers.by_function({node: taken.samples[n].profile.stacks}) for n in (0, -1)
         )
         grown = {name: c.value - before.get(name, Consumer()).value for name, c in now.items()}
-        name = max(
-            now,
-            key=lambda name: (grown[name] >= MIN_LEAKED_GOROUTINES, now[name].value),
-            default="",
-        )
+        growing = [name for name in now if grown[name] >= MIN_LEAKED_GOROUTINES]
+        name = next(iter(growing or now), "")  # The functions are sorted, the largest first.
         group, more = now.get(name, Consumer()), grown.get(name, 0)
         at_first = group.value - more if taken.samples[1:] else None
-        if more >= MIN_LEAKED_GOROUTINES or group.value >= max(
-            _threshold(CROWD_GOROUTINES, evidence), dump.total / 2
-        ):
+        if growing or group.value >= max(_threshold(CROWD_GOROUTINES, evidence), dump.total / 2):
             called = takewhile(lambda frame: not frame.own, group.heaviest.frames)
             inside = next((frame for frame in called if frame.third_party), None)
             yield Finding(
@@ -200,22 +191,17 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
         if len(heaps) == 3:
             growing = _by_profiles({node: heaps})
         else:
-            growing = _by_metrics(
-                heaps, Metrics.from_bundle(evidence.bundle).levels(node, HEAP), seconds
-            )
+            in_use = Metrics.from_bundle(evidence.bundle).levels(node, HEAP)
+            growing = _by_metrics(heaps, in_use, seconds)
         for consumer, speed in growing:
             if speed * seconds < _threshold(MIN_LEAKED_BYTES, evidence):
                 continue
             speeds[consumer.frame.declaration][node] = speed
             holders[consumer.frame.declaration] = consumer
     large = set(speeds)
-    for name, consumer in _on_all_nodes(
-        {node: taken[node].heaps for node in nodes}, evidence
-    ).items():
-        if name not in large:
-            speeds[name] = {
-                node: size / seconds for node, size in consumer.nodes.items() if size > 0
-            }
+    for consumer in _on_all_nodes({node: taken[node].heaps for node in nodes}, evidence):
+        if (name := consumer.frame.declaration) not in large:
+            speeds[name] = {n: size / seconds for n, size in consumer.nodes.items() if size > 0}
             holders[name] = consumer
     for name, by_node in speeds.items():
         frame, speed = holders[name].frame, sum(by_node.values())
@@ -237,8 +223,8 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
         )
 
 
-def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> dict[str, Consumer]:
-    """Return the functions whose live heap grew beyond noise in the sum of all nodes.
+def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> Iterator[Consumer]:
+    """Yield the functions whose live heap grew beyond noise in the sum of all nodes.
 
     This finds leaks that are too small to show on a single node. They must keep
     ``MIN_BYTES_PER_MESSAGE`` and go on growing after the window. None are found while messages are
@@ -246,17 +232,13 @@ def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> 
     """
     whole = {node: taken for node, taken in heaps.items() if len(taken) == 3}
     start = consumers.by_function({node: taken[0].profile.stacks for node, taken in whole.items()})
-    sample = (
-        max((taken[0].profile.period for taken in whole.values()), default=0)
-        or pprof.DEFAULT_PERIOD
-    )
-    found = {}
+    periods = (taken[0].profile.period for taken in whole.values())
+    sample = max(periods, default=0) or pprof.DEFAULT_PERIOD
     for consumer, speed in _by_profiles(whole):
         before = start.get(consumer.frame.declaration, Consumer()).value / sample
         grew = _exceeds_noise(before, before + consumer.value / sample, evidence)
         if grew and speed >= MIN_BYTES_PER_MESSAGE * (evidence.rate or 0.0):
-            found[consumer.frame.declaration] = consumer
-    return found
+            yield consumer
 
 
 def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consumer, float]]:
@@ -275,10 +257,8 @@ def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consum
     later = consumers.by_function({node: profile.stacks for node, profile in after.items()})
     for name, consumer in consumers.by_function({n: p.stacks for n, p in during.items()}).items():
         speed = consumer.value / seconds
-        if (
-            later.get(name, Consumer()).value / more >= MIN_FINAL_SPEED_SHARE * speed
-            and not consumer.in_library
-        ):
+        final_speed = later.get(name, Consumer()).value / more
+        if final_speed >= MIN_FINAL_SPEED_SHARE * speed and not consumer.in_library:
             yield consumer, speed
 
 

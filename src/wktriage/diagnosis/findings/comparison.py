@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from statistics import fmean
 
-from wktriage.bundle.bundle import Bundle, StandaloneFiles
+from wktriage.bundle.bundle import Bundle
 from wktriage.diagnosis.document import Caveat
 from wktriage.diagnosis.findings.evidence import Compared, ProfileKind, Total
 from wktriage.diagnosis.findings.summary import (
@@ -64,7 +64,7 @@ def with_references(
     A result is None if that run is missing. If ``reference`` is given, only that run is compared.
     Standalone files have no costs per message, so both results are None for them.
     """
-    if isinstance(bundle, StandaloneFiles):
+    if bundle.is_standalone:
         return None, None
     newest = summarize(reference) if reference else carried(bundle)
     oldest = None if reference else carried(bundle, OLDEST_REFERENCE)
@@ -99,11 +99,8 @@ def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
         one, other = (pooled([run.profiles[kind] for run in side]) for side in (before, now))
         margin = tolerance.margin * max(rates) / min(rates)
         difference = ProfileDiff(one, other, tolerance._replace(margin=margin), unmatched)
-        wholes = [
-            totals[n]
-            for n in ((SEND, DELIVERY) if kind == "wait" else [COSTS[kind]])
-            if n in totals
-        ]
+        names = (SEND, DELIVERY) if kind == "wait" else (COSTS[kind],)
+        wholes = [totals[name] for name in names if name in totals]
         for total in wholes:
             own = (
                 _delays(total, wholes, difference.changes) if kind == "wait" else difference.changes

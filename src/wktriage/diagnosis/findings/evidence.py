@@ -19,7 +19,7 @@ from wktriage.diagnosis.signals.plain import SLOW_S
 from wktriage.profiles import consumers, pprof, waiting
 from wktriage.profiles.changes import FunctionChange
 from wktriage.profiles.consumers import Consumer
-from wktriage.profiles.stacks import Frame, Stack, owner, scaled
+from wktriage.profiles.stacks import Frame, owner
 from wktriage.profiles.waiting import CallSite
 
 CostKind = Literal["cpu", "allocated_bytes", "allocations", "heap"]
@@ -171,12 +171,6 @@ class ClusterProfile:
         if not rate or self.seconds <= 0:
             return None
         return value / (1e9 if self.kind == "cpu" else 1) / (self.seconds * rate)
-
-    def stacks(self, factor: float = 1.0) -> list[Stack]:
-        """Return the stacks of all nodes, with their values multiplied."""
-        return scaled(
-            (s for recorded in self.sources.values() for s in recorded.profile.stacks), factor
-        )
 
 
 def usage(bundle: Bundle) -> dict[CostKind, ClusterProfile]:

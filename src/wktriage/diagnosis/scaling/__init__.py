@@ -87,8 +87,8 @@ def value_of(
             return None
         longer = loaded_seconds(bundle, dimension) / cost.seconds if cost.seconds else 1.0
         return executions(cost, nodes, same_build=same_build) / longer
-    meter = next(meter for meter in window.METERS if meter.kind == cost.kind)
-    measured = meter.read(
+    measured = window.measure(
+        cost.kind,
         bundle,
         lambda frames: next((f for f in frames if f.declaration == cost.function), frames[0]),
     )
@@ -129,10 +129,10 @@ def _fit(runs: Runs) -> Scaling:
         unknown.append(Lack("counts_incomplete", have=min(functions), want=max(functions)))
     if statements and statements.may_miss_idle_work:
         unknown.append(Lack("idle_work_missed"))
-    for meter in window.METERS:
-        costs = window.findings(meter, runs, statements)
+    for kind in window.UNITS:
+        costs = window.findings(kind, runs, statements)
         found += costs or ()
         if costs is None:
-            unknown.append(Lack("not_measured", detail=meter.kind))
+            unknown.append(Lack("not_measured", detail=kind))
     expected = statements.as_expected(EXPECTED_COSTS_SHOWN) if statements else []
     return Scaling(ranking.merged(ranking.ranked(found)), expected, bool(statements), unknown)

@@ -157,11 +157,8 @@ class Statements:
 
         Blocks that ran fewer than ``LEAST_COUNT`` times at the largest size are ignored.
         """
-        busy = (
-            block
-            for block, counts in function.counts.items()
-            if counts[self._largest] >= LEAST_COUNT
-        )
+        counts = function.counts
+        busy = (block for block in counts if counts[block][self._largest] >= LEAST_COUNT)
         return max(
             filter(None, (self._block_growth(function, block) for block in busy)),
             key=lambda growth: (growth.suspect, growth.power, growth.values[-1], -growth.block[0]),
@@ -171,9 +168,8 @@ class Statements:
     def _block_growth(self, function: Function, block: tuple[int, int]) -> GrowingBlock | None:
         runs, counts = self._runs, function.counts[block]
         steady = self._is_steady(counts)
-        too_fast = runs.exceeds(
-            self._by_size(counts, steady=steady), 1 + SUPERLINEAR_MARGIN, NOISE_COUNT
-        )
+        values = self._by_size(counts, steady=steady)
+        too_fast = runs.exceeds(values, 1 + SUPERLINEAR_MARGIN, NOISE_COUNT)
         too_fast = too_fast and not self._is_branch(function, block)
         if too_fast:
             # With 10 % more items, a quadratic count is 21 % higher and may look like steady work.
@@ -404,14 +400,12 @@ class Statements:
         may have a timer.
         """
         runs, calls = self._runs, growth.function.calls
-        if runs.exceeds(
-            self._by_size(calls, steady=growth.steady), 1 + EXCESS_EXPONENT, NOISE_COUNT
-        ):
+        values = self._by_size(calls, steady=growth.steady)
+        if runs.exceeds(values, 1 + EXCESS_EXPONENT, NOISE_COUNT):
             return True
         # More channels cause more cache misses, but that growth is less than linear.
-        in_proportion = (
-            runs.exponent(self._by_size(calls, steady=True)) or 0
-        ) >= 1 - EXCESS_EXPONENT / 2
+        exponent = runs.exponent(self._by_size(calls, steady=True)) or 0
+        in_proportion = exponent >= 1 - EXCESS_EXPONENT / 2
         return runs.dimension.idle_calls and self._is_steady(calls) and in_proportion
 
     def as_expected(self, most: int) -> list[Finding]:
@@ -437,10 +431,8 @@ class Statements:
         ]
         frames = [function.frame for function in named]
         for function in named:
-            above = (
-                self._growing[each]
-                for each, _ in self._callers.get(function, Counter()).most_common()
-            )
+            callers = self._callers.get(function, Counter()).most_common()
+            above = (self._growing[caller] for caller, _ in callers)
             if loop := next(filter(self._goes_through_items, above), None):
                 return [loop.function.frame._replace(line=loop.block[0]), *frames]
         return frames

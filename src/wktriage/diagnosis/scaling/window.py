@@ -8,22 +8,32 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
 
 from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
-from wktriage.bundle.profiles import NodeProfiles, Source
 from wktriage.core.model import Citation
+from wktriage.diagnosis.findings.evidence import CostKind, call_sites, usage
 from wktriage.diagnosis.findings.finding import Fact, Finding, MeterKind, PowerLaw
 from wktriage.diagnosis.scaling.fit import EXCESS_EXPONENT, Runs, finding
 from wktriage.diagnosis.scaling.statements import Statements
 from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
 from wktriage.profiles import consumers, pprof, waiting
-from wktriage.profiles.stacks import Frame, Frames, scaled
+from wktriage.profiles.stacks import Frame, Frames
 from wktriage.request.dimensions import HEARTBEAT_SECONDS, Dimension
 
 COMMITS = P + "storage_commit_batch_duration_seconds"
+
+UNITS: Mapping[MeterKind, str] = {
+    "allocated_bytes": "bytes per second",
+    "cpu": "samples of 10 ms per second",
+    "heap": "bytes",
+    "waiting": "waiting goroutines",
+    "calls": "calls per second",
+    "commits": "commits per second",
+}
+"""The kinds of cost and their units. ``verdict/wording/growth.yml`` has their messages."""
 
 LEAST_SHARE = 0.05
 """The minimum share of a sampled cost at the largest size. Smaller costs are too noisy to fit."""
@@ -69,34 +79,36 @@ class CostGrows(Fact, frozen=True):
     points: list[tuple[int, float]]
 
 
-def _profiled(
-    bundle: Bundle, source: Callable[[NodeProfiles], Source | None], *, rate: bool
-) -> MeasuredCost | None:
-    """Sum one profile of each node by function. With ``rate``, the values are per second.
+def measure(kind: MeterKind, bundle: Bundle, blame: Blame) -> MeasuredCost | None:
+    """Return one kind of cost in its unit (see ``UNITS``), or None if a node lacks the evidence."""
+    match kind:
+        case "calls":
+            return _counted(bundle, RPC, "service")
+        case "commits":
+            return _counted(bundle, COMMITS, "store", "commit")
+        case "allocated_bytes" | "cpu" | "heap":
+            return _profiled(bundle, kind)
+    return _waiting(bundle, blame)
 
-    Without ``rate``, the profile is the live heap. Memory in libraries is then ignored, because the
-    storage engine's tables are bounded but take minutes to fill.
+
+def _profiled(bundle: Bundle, kind: CostKind) -> MeasuredCost | None:
+    """Sum one profile of each node by function. Values are per second, except for the live heap.
+
+    Live memory in libraries is ignored, because the storage engine's tables are bounded but take
+    minutes to fill.
     """
-    measured = MeasuredCost()
-    for node, of_node in profiles.read(bundle).items():
-        found = source(of_node)
-        if found is None or (rate and found.profile.duration <= 0):
+    measured, sources = MeasuredCost(), usage(bundle)[kind].sources
+    for node, (profile, files) in sources.items():
+        if (seconds := 1.0 if kind == "heap" else profile.duration) <= 0:
             return None
-        seconds = found.profile.duration if rate else 1.0
-        measured.sample = (found.profile.period or pprof.DEFAULT_PERIOD) / seconds
-        measured.files.append(found.files[-1])
-        for name, consumer in consumers.by_function({node: found.profile.stacks}).items():
-            if rate or not consumer.in_library:
-                measured.values[name] += consumer.value / seconds
+        unit = pprof.CPU_PERIOD if kind == "cpu" else 1
+        measured.sample = (1 if kind == "cpu" else profile.period or pprof.DEFAULT_PERIOD) / seconds
+        measured.files.append(files[-1])
+        for name, consumer in consumers.by_function({node: profile.stacks}).items():
+            if kind != "heap" or not consumer.in_library:
+                measured.values[name] += consumer.value / unit / seconds
                 measured.frames.setdefault(name, (consumer.frame,))
-    return measured
-
-
-def _cpu_samples(node: NodeProfiles) -> Source | None:
-    if node.cpu is None:
-        return None
-    samples = scaled(node.cpu.profile.stacks, 1 / pprof.CPU_PERIOD)
-    return Source(replace(node.cpu.profile, stacks=samples, period=1), node.cpu.files)
+    return measured if len(sources) == len(bundle.nodes) else None
 
 
 def _waiting(bundle: Bundle, blame: Blame) -> MeasuredCost | None:
@@ -106,15 +118,11 @@ def _waiting(bundle: Bundle, blame: Blame) -> MeasuredCost | None:
     if a node has fewer than two samples.
     """
     nodes = profiles.read(bundle)
-    samples = {node: [sample.profile for sample in each.samples] for node, each in nodes.items()}
-    if min(map(len, samples.values()), default=0) < 2:
+    if (samples := min((len(each.samples) for each in nodes.values()), default=0)) < 2:
         return None
-    measured = MeasuredCost(sample=1 / min(map(len, samples.values())))
+    measured = MeasuredCost(sample=1 / samples)
     measured.files = [each.samples[-1].files[0] for each in nodes.values()]
-    idle = [each.idle.profile for each in nodes.values() if each.idle]
-    for stack in sorted(
-        waiting.busy_stacks(waiting.call_sites(samples, idle)), key=lambda s: -s.value
-    ):
+    for stack in sorted(waiting.busy_stacks(call_sites(bundle)), key=lambda s: -s.value):
         own = tuple(frame for frame in stack.frames if frame.own)
         if own and stack.state != "running":
             frame = blame(own)
@@ -144,45 +152,6 @@ def _counted(
     return measured
 
 
-@dataclass(frozen=True)
-class Meter:
-    """One kind of cost and its reader. ``verdict/wording/growth.yml`` has its messages."""
-
-    kind: MeterKind
-    unit: str
-    read: Callable[[Bundle, Blame], MeasuredCost | None]
-
-
-METERS = (
-    Meter(
-        "allocated_bytes",
-        "bytes per second",
-        lambda bundle, _: _profiled(
-            bundle, lambda node: node.allocated(pprof.ALLOCATED), rate=True
-        ),
-    ),
-    Meter(
-        "cpu",
-        "samples of 10 ms per second",
-        lambda bundle, _: _profiled(bundle, _cpu_samples, rate=True),
-    ),
-    Meter(
-        "heap",
-        "bytes",
-        lambda bundle, _: _profiled(
-            bundle, lambda node: next(reversed(node.heaps), None), rate=False
-        ),
-    ),
-    Meter("waiting", "waiting goroutines", _waiting),
-    Meter("calls", "calls per second", lambda bundle, _: _counted(bundle, RPC, "service")),
-    Meter(
-        "commits",
-        "commits per second",
-        lambda bundle, _: _counted(bundle, COMMITS, "store", "commit"),
-    ),
-)
-
-
 def expected_exponent(kind: MeterKind, runs: Runs) -> int:
     """Return the exponent with which a kind of cost may normally grow with the cluster's size.
 
@@ -193,24 +162,24 @@ def expected_exponent(kind: MeterKind, runs: Runs) -> int:
     return runs.dimension.steady if kind in ("cpu", "allocated_bytes") else 0
 
 
-def findings(meter: Meter, runs: Runs, statements: Statements | None) -> list[Finding] | None:
+def findings(kind: MeterKind, runs: Runs, statements: Statements | None) -> list[Finding] | None:
     """Return the costs of one kind that grow faster than they should; None if a run lacks them.
 
     A cost is ignored if it is too small to fit, or if it is less than half as high in the short
     run.
     """
     blame: Blame = statements.responsible if statements else lambda frames: frames[0]
-    read = [meter.read(bundle, blame) for bundle in (*runs.bundles, runs.short) if bundle]
+    read = [measure(kind, bundle, blame) for bundle in (*runs.bundles, runs.short) if bundle]
     measured = [each for each in read if each is not None]
     if len(measured) < len(read):
         return None
-    return list(_growing(meter, runs, measured, statements))
+    return list(_growing(kind, runs, measured, statements))
 
 
 def _growing(
-    meter: Meter, runs: Runs, measured: list[MeasuredCost], statements: Statements | None
+    kind: MeterKind, runs: Runs, measured: list[MeasuredCost], statements: Statements | None
 ) -> Iterator[Finding]:
-    by_size, expected = measured[: len(runs.sizes)], expected_exponent(meter.kind, runs)
+    by_size, expected = measured[: len(runs.sizes)], expected_exponent(kind, runs)
     largest = by_size[-1]
     total = sum(value for value in largest.values.values() if value > 0)
     for name, value in largest.values.items():
@@ -231,7 +200,7 @@ def _growing(
         yield finding(
             tuple(frames),
             value / total,
-            PowerLaw(meter.kind, exponent, expected, values, meter.unit, label),
+            PowerLaw(kind, exponent, expected, values, UNITS[kind], label),
             CostGrows(runs.dimension, runs.fitted(values)),
             {b.bundle_id: m.cite(b, name) for b, m in zip(runs.bundles, by_size, strict=True)},
         )

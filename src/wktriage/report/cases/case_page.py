@@ -47,7 +47,8 @@ MARGIN_PERCENT = 6.0
 
 GOOD = ("supported", "verified", "same", "better", "as_expected", "healthy", "maximum_carried")
 BAD = ("refuted", "not_verified", "worse", "grows", "isolated", "named", "nothing_carried")
-"""The outcomes that are green and red. All others are amber."""
+TONES = dict.fromkeys(GOOD, "supported") | dict.fromkeys(BAD, "bad")
+"""The CSS classes of the outcomes that are green and red. All others are amber."""
 
 
 def write(case: Case) -> Path:
@@ -59,11 +60,7 @@ def write(case: Case) -> Path:
         "status": status(case),
         "answer": answer,
         "state": state(answer.outcome),
-        "tone": "supported"
-        if answer.outcome in GOOD
-        else "bad"
-        if answer.outcome in BAD
-        else "open",
+        "tone": TONES.get(answer.outcome, "open"),
         "means": MEANS,
         "foreign": UNTRUSTED_WARNING,
         "median": median,

@@ -112,15 +112,8 @@ class CitedLines:
     def _stacks(self, file: str) -> Iterator[Stack]:
         for name, node in profiles.read(self._bundle).items():
             if self._bundle.metrics_key(name) in file:
-                allocated = node.allocated(pprof.ALLOCATED)
-                for source in (
-                    node.cpu,
-                    node.idle,
-                    node.dump,
-                    allocated,
-                    *node.samples,
-                    *node.heaps,
-                ):
+                memory = node.allocated(pprof.ALLOCATED), *node.heaps
+                for source in (node.cpu, node.idle, node.dump, *node.samples, *memory):
                     if source and file in source.files:
                         yield from source.profile.stacks
 

@@ -14,7 +14,7 @@ from wktriage.diagnosis import signals
 from wktriage.diagnosis.document import CheckedCause, SignalComparison, Verdict
 from wktriage.diagnosis.signals.context import Context
 from wktriage.diagnosis.signals.logs import templates as log_templates
-from wktriage.diagnosis.text import clean, counted, show
+from wktriage.diagnosis.text import clean, show
 from wktriage.report.rendering import clock
 
 TEMPLATES_SHOWN, VALUES_SHOWN, FILES_SHOWN = 40, 6, 5000
@@ -33,7 +33,7 @@ def read(bundle: Bundle, verdict: Verdict) -> dict[str, Any]:
         "baseline": bundle.shown_json("references/baseline.json"),
         "fingerprint": flat(bundle.shown_json("fingerprint.json") or {}),
         "collectors": collectors(bundle),
-        "files": files(bundle),
+        "uncollected": uncollected(bundle),
     }
 
 
@@ -71,37 +71,10 @@ def _values(cause: CheckedCause) -> dict[str, Any]:
     return {"values": shown, "more": len(compared) - len(shown), "citations": citations}
 
 
-def files(bundle: Bundle) -> list[dict[str, Any]]:
-    """Return all files that the bundle has or should have, with their status.
-
-    ``met`` is "yes" for a file that matches the manifest, and for each file if there is none.
-    """
-    entries = [e for e in _entries(bundle, "files") if isinstance(e.get("path"), str)]
-    listed = {entry["path"]: entry.get("sha256") for entry in entries}
-    added = frozenset(bundle.added)
-    names = sorted({*bundle.files, *added, *listed})
-    shown: list[dict[str, Any]] = []
-    for rel in names[:FILES_SHOWN]:
-        unused = ("no", "not in the manifest, not used")
-        met, status = unused if rel in added else _status(bundle, rel, listed)
-        file = {"path": rel, "bytes": bundle.size(rel), "sha256": bundle.sha256(rel)}
-        shown.append({**file, "met": met, "status": status})
-    if more := len(names) - len(shown):
-        rest = {"path": counted(more, "more file"), "bytes": 0, "sha256": ""}
-        shown.append({**rest, "met": "unknown", "status": "not shown"})
-    return shown
-
-
-def _status(bundle: Bundle, rel: str, listed: Mapping[str, Any]) -> tuple[str, str]:
-    if not bundle.exists(rel):
-        return "no", "missing"
-    if not bundle.sha256(rel):
-        return "no", "cannot be read"
-    if rel in listed and listed[rel] != bundle.sha256(rel):
-        return "no", "differs from the manifest"
-    if rel.endswith(".err"):
-        return "unknown", f"not fetched: {clean(bundle.error(rel.removesuffix('.err')), 120)}"
-    return "yes", "as listed" if listed else "present"
+def uncollected(bundle: Bundle) -> dict[str, str | None]:
+    """Return the files that could not be collected, each with the reason."""
+    names = [file.removesuffix(".err") for file in bundle.files if file.endswith(".err")]
+    return {name: bundle.error(name) for name in names[:FILES_SHOWN]}
 
 
 def collectors(bundle: Bundle) -> list[dict[str, str]]:
@@ -111,14 +84,8 @@ def collectors(bundle: Bundle) -> list[dict[str, str]]:
         {name: clean(entry.get(name) or "", 160) for name in texts}
         | {"duration": show(number(entry.get("duration_s")), "s")}
         | {"bytes": show(number(entry.get("bytes")))}
-        for entry in _entries(bundle, "collectors")
+        for entry in bundle.entries("collectors")
     ]
-
-
-def _entries(bundle: Bundle, name: str) -> list[dict[str, Any]]:
-    """Return the usable entries of a list in the manifest."""
-    found = (bundle.manifest or {}).get(name)
-    return [entry for entry in found if isinstance(entry, dict)] if isinstance(found, list) else []
 
 
 def flat(document: Mapping[str, Any], prefix: str = "") -> list[tuple[str, str]]:

@@ -112,7 +112,7 @@ def _measure(bundle: Bundle) -> dict[GraphKind, Measured]:
     per_message = 1 / rate if rate else None
     measured: dict[GraphKind, Measured] = {"waiting": Measured(blocked, sampled, per_message)}
     for kind, cost in evidence.usage(bundle).items():
-        stacks = [stack for stack in cost.stacks() if stack.value > 0]
+        stacks = [s for each in cost.sources.values() for s in each.profile.stacks if s.value > 0]
         factor = 1.0 if kind == "heap" else cost.per_message(1.0, rate)
         since_start = kind not in ("cpu", "heap") and cost.seconds <= 0
         measured[kind] = Measured(stacks, len(cost.sources), factor, since_start)
@@ -163,14 +163,14 @@ def _boxes(runs: Sequence[Measured], factors: Sequence[float], name: Namer) -> d
     A box is the index of its caller, that of its function, and its value in each run. A function
     is its name, and whether it is the server's own. Lines are left out: they differ between builds.
     """
-    functions: dict[tuple[str, bool], int] = {("all", False): 0}
+    functions: dict[tuple[str, bool], int] = {}
     boxes: list[list[float]] = []
-    queue: list[tuple[float, int, int, int, Frame, list[list[Stack]], list[float]]] = []
-    order = itertools.count()
-
-    def add(
-        caller: int, function: int, depth: int, stacks: list[list[Stack]], values: list[float]
-    ) -> None:
+    heaviest = [heapq.nlargest(MAX_STACKS, run.stacks, key=lambda s: s.value) for run in runs]
+    # A heap of the boxes that can be added next. ``order`` breaks ties between equal widths.
+    order = itertools.count(1)
+    queue = [(-1.0, 0, -1, 0, Frame("all", "", 0, False), heaviest, [run.total for run in runs])]
+    while queue and len(boxes) < MAX_BOXES:
+        _, _, caller, depth, frame, stacks, values = heapq.heappop(queue)
         callees: dict[str, list[list[Stack]]] = defaultdict(lambda: [[] for _ in runs])
         for side, of_run in enumerate(stacks):
             for stack in of_run:
@@ -180,19 +180,12 @@ def _boxes(runs: Sequence[Measured], factors: Sequence[float], name: Namer) -> d
             sums = [sum(stack.value for stack in of_run) for of_run in below]
             width = max(value / run.total for value, run in zip(sums, runs, strict=True))
             if width >= MIN_BOX_SHARE:
-                frame = next(itertools.chain(*below)).frames[-1 - depth]
-                heapq.heappush(
-                    queue, (-width, next(order), len(boxes), depth + 1, frame, below, sums)
-                )
+                callee = next(itertools.chain(*below)).frames[-1 - depth]
+                entry = -width, next(order), len(boxes), depth + 1, callee, below, sums
+                heapq.heappush(queue, entry)
+        function = functions.setdefault((name(frame.name), frame.own), len(functions))
         amounts = (float(f"{v * factor:.4g}") for v, factor in zip(values, factors, strict=True))
         boxes.append([caller, function, *amounts])
-
-    heaviest = [heapq.nlargest(MAX_STACKS, run.stacks, key=lambda s: s.value) for run in runs]
-    add(-1, 0, 0, heaviest, [run.total for run in runs])
-    while queue and len(boxes) < MAX_BOXES:
-        _, _, caller, depth, frame, stacks, values = heapq.heappop(queue)
-        function = functions.setdefault((name(frame.name), frame.own), len(functions))
-        add(caller, function, depth, stacks, values)
     return {"functions": list(functions), "boxes": boxes}
 
 

@@ -51,18 +51,12 @@ def read(bundle: Bundle, start: float, end: float) -> dict[str, list[Stretch]]:
     used, probes = usage.read(bundle, bundle.nodes), health.read(bundle)
     samples = {node: used[node].samples if node in used else [] for node in bundle.nodes}
     busy = usage.Busy(samples, BUSY_CORES)
-    return {
-        node: _joined(
-            [
-                *_containers(samples[node]),
-                *_events(usage.events(bundle, bundle.nodes).get(node, [])),
-                *(_probes(probes[node]) if node in probes else _idle(node, samples[node], busy)),
-            ],
-            start,
-            end,
-        )
-        for node in bundle.nodes
-    }
+    events, lanes = usage.events(bundle, bundle.nodes), {}
+    for node, own in samples.items():
+        activity = _probes(probes[node]) if node in probes else _idle(node, own, busy)
+        seen = [*_containers(own), *_events(events.get(node, [])), *activity]
+        lanes[node] = _joined(seen, start, end)
+    return lanes
 
 
 def ended(bundle: Bundle, nodes: Sequence[str]) -> list[dict[str, Any]]:
@@ -127,9 +121,8 @@ def _joined(seen: Iterable[Stretch], start: float, end: float) -> list[Stretch]:
     slots: dict[int, tuple[int, str]] = {}
     for one in seen:
         first = int((one.start - start) // length)
-        for slot in range(
-            max(0, first), min(last, max(first + 1, int((one.end - start) // length)))
-        ):
+        stop = max(first + 1, int((one.end - start) // length))
+        for slot in range(max(0, first), min(last, stop)):
             slots[slot] = max(slots.get(slot, (0, "")), (STATES.index(one.state), one.text))
     joined: list[Stretch] = []
     for slot, (worst, text) in sorted(slots.items()):

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -15,6 +16,22 @@ from wktriage.core.times import parse_time
 from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.signals.metrics import ACTIVE, COLLECTIONS, GOROUTINES, HEAP, SEND, Metrics
 from wktriage.diagnosis.text import clean, show
+
+PLOTS = {
+    "traffic": ("Messages sent", "msg/s", "The simulator updates its counters every 10 s."),
+    "errors": ("Messages failed", "msg/s", ""),
+    "connections": ("Client connections", "", "The simulator does not notice lost connections."),
+    "latency": ("Send latency of each node", "ms, p99", ""),
+    "cpu": ("CPU", "cores", ""),
+    "health": ("Health-check latency of each node", "ms", ""),
+    "heap": ("Heap in use", "MB", "Includes garbage that is not yet collected."),
+    "collections": ("Garbage collections", "per minute", ""),
+    "goroutines": ("Goroutines", "", ""),
+}
+"""The title, unit and note of each plot, in the order of the report."""
+
+RATES = ("traffic", "errors", "collections")
+"""The plots in which a value describes the time since the previous point, and not one moment."""
 
 LEAD_S, TAIL_S = 10, 5
 """Seconds shown before and after the window."""
@@ -73,109 +90,50 @@ def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, An
 
     ``offered`` is the offered rate in msg/s.
     """
-    samples, metrics, healthy = status.samples(bundle), Metrics.from_bundle(bundle), bands(bundle)
-    published = _published(samples)
-    asked = samples if offered is not None else []
-    used = usage.read(bundle, bundle.nodes)
-    probes = {
-        node: [
-            (p.time, p.took * 1000 if p.ok and p.took else None)
-            for p in of_node
-            if p.kind == "healthz"
-        ]
-        for node, of_node in sorted(health.read(bundle).items())
-    }
-
-    def plot(
-        key: str,
-        title: str,
-        unit: str,
-        lines: Mapping[str, Line],
-        note: str = "",
-        holds: str = "at",
-    ) -> dict[str, Any]:
-        """Return the data of one plot.
-
-        ``holds`` is "at" for values of a moment, and "since" for those of the time since the last.
-        """
-        drawn = [_drawn(name, line, axis, bundle.nodes) for name, line in lines.items()]
-        return {
+    healthy, lines = bands(bundle), defaultdict(list)
+    for key, name, line in _lines(bundle, offered):
+        if drawn := _drawn(name, line, axis, bundle.nodes):
+            lines[key].append(drawn)
+    return [
+        {
             "key": key,
             "title": title,
             "unit": unit,
             "note": note,
-            "holds": holds,
+            "holds": "since" if key in RATES else "at",
             "band": healthy.get(key),
-            "lines": [line for line in drawn if line],
+            "lines": lines[key],
         }
-
-    return [
-        plot(
-            "traffic",
-            "Messages sent",
-            "msg/s",
-            {
-                "sent": _rate(published, "sent"),
-                "offered": [(s.time, offered if s.state == "running" else None) for s in asked],
-            },
-            "The simulator updates its counters every 10 s.",
-            "since",
-        ),
-        plot(
-            "errors",
-            "Messages failed",
-            "msg/s",
-            {
-                "failed sends": _rate(published, "send_errors"),
-                "failed receives": _rate(published, "recv_errors"),
-            },
-            holds="since",
-        ),
-        plot(
-            "connections",
-            "Client connections",
-            "",
-            {
-                **{node: _levels(metrics, node, ACTIVE) for node in bundle.nodes},
-                "users, counted by the simulator": [(s.time, s.active_users) for s in samples],
-            },
-            "The simulator does not notice lost connections.",
-        ),
-        plot(
-            "latency",
-            "Send latency of each node",
-            "ms, p99",
-            {node: _latency(metrics, node) for node in bundle.nodes},
-        ),
-        plot(
-            "cpu",
-            "CPU",
-            "cores",
-            {name: [(s.time, s.cpu_cores) for s in used[name].samples] for name in sorted(used)}
-            | _hosts(bundle),
-        ),
-        plot("health", "Health-check latency of each node", "ms", probes),
-        plot(
-            "heap",
-            "Heap in use",
-            "MB",
-            {node: _levels(metrics, node, HEAP, 1e-6) for node in bundle.nodes},
-            "Includes garbage that is not yet collected.",
-        ),
-        plot(
-            "collections",
-            "Garbage collections",
-            "per minute",
-            {node: _collections(metrics, node) for node in bundle.nodes},
-            holds="since",
-        ),
-        plot(
-            "goroutines",
-            "Goroutines",
-            "",
-            {node: _levels(metrics, node, GOROUTINES) for node in bundle.nodes},
-        ),
+        for key, (title, unit, note) in PLOTS.items()
     ]
+
+
+def _lines(bundle: Bundle, offered: float | None) -> Iterator[tuple[str, str, Line]]:
+    """Yield the plot, the name and the points of every line."""
+    metrics = Metrics.from_bundle(bundle)
+    for node in bundle.nodes:
+        yield "connections", node, _levels(metrics, node, ACTIVE)
+        yield "latency", node, _latency(metrics, node)
+        yield "heap", node, _levels(metrics, node, HEAP, 1e-6)
+        yield "collections", node, _rate(_collections(metrics, node), per_seconds=60)
+        yield "goroutines", node, _levels(metrics, node, GOROUTINES)
+    samples = status.samples(bundle)
+    published = _published(samples)
+    yield "traffic", "sent", _rate([(s.time, s.sent) for s in published])
+    planned = [(s.time, offered if s.state == "running" else None) for s in samples]
+    yield "traffic", "offered", planned
+    yield "errors", "failed sends", _rate([(s.time, s.send_errors) for s in published])
+    yield "errors", "failed receives", _rate([(s.time, s.recv_errors) for s in published])
+    users = [(s.time, s.active_users) for s in samples]
+    yield "connections", "users, counted by the simulator", users
+    for name, used in sorted(usage.read(bundle, bundle.nodes).items()):
+        yield "cpu", name, [(s.time, s.cpu_cores) for s in used.samples]
+    hosts = host_cpu.read(bundle, None)
+    for host in hosts:
+        yield "cpu", "whole host" if len(hosts) == 1 else f"host {host.name}", _busy_cores(host)
+    for node, probes in sorted(health.read(bundle).items()):
+        checks = (probe for probe in probes if probe.kind == "healthz")
+        yield "health", node, [(p.time, p.took * 1000 if p.ok and p.took else None) for p in checks]
 
 
 def _published(samples: Sequence[status.Sample]) -> list[status.Sample]:
@@ -192,14 +150,13 @@ def _published(samples: Sequence[status.Sample]) -> list[status.Sample]:
     return published
 
 
-def _rate(samples: Sequence[status.Sample], counter: str) -> Line:
-    """Return a counter's rate per second between samples; None where it was reset."""
-    rates: list[tuple[float, float | None]] = [(s.time, None) for s in samples[:1]]
-    for before, after in itertools.pairwise(samples):
-        grown = getattr(after, counter) - getattr(before, counter)
-        if after.time > before.time:
-            rates.append((after.time, grown / (after.time - before.time) if grown >= 0 else None))
-    return rates
+def _rate(counts: Sequence[tuple[float, float]], per_seconds: int = 1) -> Line:
+    """Return the rate of a counter from its (time, value) points; None where it was reset."""
+    return [(moment, None) for moment, _ in counts[:1]] + [
+        (end, per_seconds * (after - before) / (end - start) if after >= before else None)
+        for (start, before), (end, after) in itertools.pairwise(counts)
+        if end > start
+    ]
 
 
 def _scrapes(metrics: Metrics, node: str) -> list[tuple[float, prom.Scrape]]:
@@ -218,18 +175,15 @@ def _levels(metrics: Metrics, node: str, family: str, factor: float = 1.0) -> Li
     ]
 
 
-def _collections(metrics: Metrics, node: str) -> Line:
-    """Return the garbage collections per minute between scrapes; None across a restart."""
+def _collections(metrics: Metrics, node: str) -> list[tuple[float, float]]:
+    """Return the time of each scrape, and the number of garbage collections until then."""
     counts: list[tuple[float, float]] = []
     for moment, scrape in _scrapes(metrics, node):
         # The scrape at an end of the window may be too close to its neighbour for a rate.
         if not counts or moment - counts[-1][0] >= 2:
             points = scrape.points(COLLECTIONS)
             counts += [(moment, p.value) for p in points if p.name.endswith("_count")][:1]
-    return [(moment, None) for moment, _ in counts[:1]] + [
-        (end, 60 * (after - before) / (end - start) if after >= before else None)
-        for (start, before), (end, after) in itertools.pairwise(counts)
-    ]
+    return counts
 
 
 def _latency(metrics: Metrics, node: str) -> Line:
@@ -242,16 +196,12 @@ def _latency(metrics: Metrics, node: str) -> Line:
     return line
 
 
-def _hosts(bundle: Bundle) -> dict[str, Line]:
-    """Return the busy cores of each host between samples."""
-    hosts = host_cpu.read(bundle, None)
-    return {
-        "whole host" if len(hosts) == 1 else f"host {host.name}": [
-            (after.time or 0.0, host_cpu.HostSamples(host.name, [before, after]).busy_cores())
-            for before, after in itertools.pairwise(host.rows)
-        ]
-        for host in hosts
-    }
+def _busy_cores(host: host_cpu.HostSamples) -> Line:
+    """Return the busy cores of a host between its samples."""
+    return [
+        (after.time or 0.0, host_cpu.HostSamples(host.name, [before, after]).busy_cores())
+        for before, after in itertools.pairwise(host.rows)
+    ]
 
 
 def bands(bundle: Bundle) -> dict[str, float]:
@@ -285,17 +235,13 @@ def thin(points: Line) -> Line:
     if len(points) <= POINTS:
         return points
     size = -(-2 * len(points) // POINTS)
-    buckets = (points[begin : begin + size] for begin in range(0, len(points), size))
-    return [
-        point
-        for bucket in buckets
-        for point in sorted(
-            {
-                max(bucket, key=lambda p: -math.inf if p[1] is None else p[1]),
-                min(bucket, key=lambda p: p[1] is not None),
-            }
-        )
-    ]
+    kept: list[tuple[float, float | None]] = []
+    for begin in range(0, len(points), size):
+        bucket = points[begin : begin + size]
+        peak = max(bucket, key=lambda point: -math.inf if point[1] is None else point[1])
+        gap = min(bucket, key=lambda point: point[1] is not None)
+        kept += sorted(dict.fromkeys((peak, gap)), key=lambda point: point[0])
+    return kept
 
 
 def _hue(name: str, nodes: Sequence[str]) -> int:

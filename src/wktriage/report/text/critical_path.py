@@ -9,11 +9,7 @@ from collections.abc import Iterable, Iterator
 
 from wktriage.core.tables import table
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.path_document import (
-    JourneyPath,
-    PathLine,
-    PathTimes,
-)
+from wktriage.diagnosis.path_document import JourneyPath, PathLine, PathTimes
 from wktriage.diagnosis.text import show
 from wktriage.profiles.path_costs import CHOSEN_WAITS, COUNTS
 from wktriage.verdict.changes import short

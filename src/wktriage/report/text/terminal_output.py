@@ -213,11 +213,8 @@ def _uncounted(verdict: Verdict) -> list[str]:
 
 def _answer(verdict: Verdict) -> list[Row]:
     """Return the state with what users noticed, and the cause. The findings have their own row."""
-    category, place, headline = (
-        verdict["category"],
-        queries.cause(verdict),
-        changes.headline(verdict),
-    )
+    category, place = verdict["category"], queries.cause(verdict)
+    headline = changes.headline(verdict)
     state = (
         _STATES.get(category)
         or _IN_CODE.get(place["kind"] if place else "")
@@ -335,11 +332,9 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
 
 def _proof(verdict: Verdict, stack: Mapping[str, str], run: str | None) -> list[Row]:
     command = verdict_text.naming(changes.proof(verdict) or "", verdict["bundle"], run)
-    return (
-        [("proof", _CONFIRM_CHANGE), (COMMAND, verdict_text.completed(command, stack))]
-        if command
-        else []
-    )
+    if not command:
+        return []
+    return [("proof", _CONFIRM_CHANGE), (COMMAND, verdict_text.completed(command, stack))]
 
 
 def _capacity(verdict: Verdict, stack: Mapping[str, str]) -> list[Row]:

@@ -254,19 +254,6 @@ def profile_command(verdict: Verdict) -> str:
     return "" if profiled is None else f"{command}/node*-cpu.pb.gz"
 
 
-def _condition(text: str) -> str:
-    """Return a condition in words, or as it is if it can't be parsed."""
-    # Imported late: most commands don't need these modules.
-    from wktriage.core.errors import UsageError
-    from wktriage.diagnosis import signals, typed_predicates
-    from wktriage.verdict.wording.sentences import condition
-
-    try:
-        return condition(typed_predicates.tree(text, "check"), signals.catalogue())
-    except (UsageError, LookupError):
-        return text
-
-
 def settings(verdict: Verdict) -> str:
     """Return the settings that differ from the defaults or the scenario; empty if none do."""
     return "; ".join(
@@ -298,7 +285,7 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
         ("read", verdict["evidence"].get("read")),
         ("confidence", confidence_label(verdict)),
         ("next", next_step(verdict).change),
-        ("expected", say("expected_next", condition=_condition(check)) if check else None),
+        ("expected", step["expected_result"] if check else None),
         *(("finding", text) for text in findings(verdict)),
         *(("because", text) for text in reasons if text != verdict["headline"]),
         *((stop, each["text"]) for each in verdict["hard_stops"]),

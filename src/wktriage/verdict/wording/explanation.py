@@ -23,10 +23,7 @@ from wktriage.diagnosis.decision.causes import Clause, State
 from wktriage.diagnosis.decision.checks import Gap
 from wktriage.diagnosis.decision.drilldown import DELIVERY, TITLES, Diagnosis, Hop
 from wktriage.diagnosis.decision.result import BASELINE, Decision
-from wktriage.diagnosis.decision.symptom import (
-    RECOVERY,
-    Symptom,
-)
+from wktriage.diagnosis.decision.symptom import RECOVERY, Symptom
 from wktriage.diagnosis.document import (
     Alternative,
     CheckedCause,
@@ -156,12 +153,9 @@ def step_words(bundle: Bundle, nodes: Sequence[str], call_site: str, error: str)
     People copy commands from these sentences, so each word must have the form of what it stands
     for. ``call_site`` is a line of code, ``error`` a logged text that the sentence puts in quotes.
     """
-    words = {
-        "call_site": call_site
-        if _CALL_SITE.fullmatch(call_site)
-        else "the code that the report names",
-        "error": _NOT_QUOTED.sub("…", error),
-    }
+    if not _CALL_SITE.fullmatch(call_site):
+        call_site = "the code that the report names"
+    words = {"call_site": call_site, "error": _NOT_QUOTED.sub("…", error)}
     if not all(map(commands.is_name, nodes)):
         words["nodes"] = "the affected node" + "s" * (len(nodes) > 1)
     recorded = {node.name: node.handle for node in bundle.topology.nodes}
@@ -190,9 +184,8 @@ def _step_of_baseline(decision: Decision) -> str:
     cause = next((p for p in _code_of_baseline(decision) if p["is_cause"]), None)
     call_site, error = (f"{cause['file']}:{cause['line']}", cause["error"]) if cause else ("", "")
     words = step_words(decision.bundle, decision.nodes, call_site, error or "")
-    sentence = SentenceContext(decision.observed.signals, decision.nodes, words).sentence(
-        plan.person
-    )
+    context = SentenceContext(decision.observed.signals, decision.nodes, words)
+    sentence = context.sentence(plan.person)
     return sentence.text if sentence else ""
 
 
@@ -209,17 +202,18 @@ def _context(signal_set: SignalSet, state: State | None) -> SentenceContext:
 
 def _message(state: State, signal_set: SignalSet) -> list[Sentence]:
     """Return the sentences about a cause, without those with unknown values."""
-    context = _context(signal_set, state)
-    sentences = []
-    for part in state.cause.entry.message:
-        if isinstance(part, Clause):
-            applies = causes.condition(part.if_, "message").evaluate(signal_set).tri is Tri.YES
-            sentences.append(context.sentence(part.say) if applies else None)
-        else:
-            sentences.append(context.sentence(part))
-    return [s for s in sentences if s is not None] or [
-        Sentence(say("cause", title=state.cause.entry.title), state.citations)
+    entry = state.cause.entry
+    templates = [
+        part.say if isinstance(part, Clause) else part
+        for part in entry.message
+        if not isinstance(part, Clause) or _holds(part.if_, signal_set)
     ]
+    sentences = _known_sentences(templates, _context(signal_set, state))
+    return sentences or [Sentence(say("cause", title=entry.title), state.citations)]
+
+
+def _holds(condition: str, signal_set: SignalSet) -> bool:
+    return causes.condition(condition, "message").evaluate(signal_set).tri is Tri.YES
 
 
 def _known_sentences(part: Iterable[str], context: SentenceContext) -> list[Sentence]:
@@ -246,14 +240,9 @@ def _headline(decision: Decision) -> str:
         own = clean(decision.failed_baseline.get("headline") or "")
         return " ".join([_message(diagnosis.cause, signal_set)[0].text, *others, own]).strip()
     if diagnosis.category == HEALTHY:
-        return say(
-            "healthy",
-            no_leak_check=[
-                describe_gap(gap.why) for gap in decision.observed.gaps if gap.check == "heap_leaks"
-            ],
-            count=len(decision.worth_fixing),
-            first=next(map(findings.text, decision.worth_fixing), ""),
-        )
+        gaps = [describe_gap(g.why) for g in decision.observed.gaps if g.check == "heap_leaks"]
+        first = next(map(findings.text, decision.worth_fixing), "")
+        return say("healthy", no_leak_check=gaps, count=len(decision.worth_fixing), first=first)
     return _without_cause(decision) if diagnosis.path else say("undecided")
 
 
@@ -316,9 +305,8 @@ def _delivery_reasons(decision: Decision) -> list[Reason]:
         Reason(rule="deliveries", text=each["text"], citations=cited[each["step"]] or cited["owed"])
         for each in account["miscounts"][:OTHERS_LISTED]
     ]
-    if (routes := account["missing_routes"]) and decision.observed.signals.value(
-        "routes_explain_loss"
-    ):
+    routes = account["missing_routes"]
+    if routes and decision.observed.signals.value("routes_explain_loss"):
         stated.append(Reason(rule="routes", text=routes["text"], citations=routes["citations"]))
     return stated
 
@@ -384,14 +372,9 @@ def _missed(rows: Sequence[Criterion], signal_set: SignalSet) -> list[Sentence]:
 def _reason(rule: str, sentences: Sequence[Sentence], more: Iterable[Citation] = ()) -> Reason:
     """Combine sentences into one reason; the first citations of each sentence come first."""
     first = [c for s in sentences for c in s.citations[:2]]
-    kept = list(dict.fromkeys([*first, *(c for s in sentences for c in s.citations), *more]))[
-        :MAX_CITATIONS
-    ]
-    return {
-        "rule": rule,
-        "text": " ".join(s.text for s in sentences),
-        "citations": [c.as_dict() for c in kept],
-    }
+    ordered = list(dict.fromkeys([*first, *(c for s in sentences for c in s.citations), *more]))
+    citations = [citation.as_dict() for citation in ordered[:MAX_CITATIONS]]
+    return Reason(rule=rule, text=" ".join(s.text for s in sentences), citations=citations)
 
 
 def _unexplained(diagnosis: Diagnosis, signal_set: SignalSet) -> Reason:
@@ -508,7 +491,7 @@ def alternatives(decision: Decision) -> list[Alternative]:
             if name not in (None, category) and other.cause.kind not in ("run", "wait"):
                 stated.setdefault(str(name), say("also_seen", title=other.cause.entry.title))
     for entry in explanations("ruled_out"):
-        applies = causes.condition(entry["if"], "ruled_out").evaluate(signal_set).tri is Tri.YES
+        applies = _holds(entry["if"], signal_set)
         sentence = SentenceContext(signal_set).sentence(entry["say"]) if applies else None
         if sentence is not None and entry["category"] not in (category, *stated):
             stated[entry["category"]] = sentence.text
@@ -519,13 +502,9 @@ def alternatives(decision: Decision) -> list[Alternative]:
 
 def unknowns(decision: Decision) -> list[Unknown]:
     """Return the checks that were not made, and missing signals that could change the verdict."""
-    diagnosis, states, signal_set = (
-        decision.diagnosis,
-        decision.observed.states,
-        decision.observed.signals,
-    )
+    states, signal_set = decision.observed.states, decision.observed.signals
     rows = _disturbances(signal_set)
-    cause = diagnosis.cause
+    cause = decision.diagnosis.cause
     before = states[: states.index(cause)] if cause in states else states
     for state in before:
         if state.tri is not Tri.UNKNOWN or not state.evaluation.undecided:

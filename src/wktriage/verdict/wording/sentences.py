@@ -1,4 +1,4 @@
-"""Fills the sentences of causes and hypotheses with signals, and puts conditions into words.
+"""Fills the sentences of causes and hypotheses with signals, and describes success criteria.
 
 The templates are the project's own. Values from evidence are never treated as templates.
 """
@@ -27,11 +27,9 @@ PLURALS = {
     "runs": "run",
     "keeps": "keep",
     "needs": "need",
-    "stands": "stand",
     "works": "work",
     "goes": "go",
     "its": "their",
-    "Its": "Their",
     "it": "them",
     "they": "they",
     "They": "They",
@@ -126,30 +124,6 @@ _LIMITS = {
 }
 
 
-_OPPOSITES = {">=": "<", ">": "<=", "<=": ">", "<": ">="}
-
-
-def condition(predicate: Mapping[str, Any], catalogue: Mapping[str, Mapping[str, Any]]) -> str:
-    """Return a predicate (as a mapping) in words."""
-    for form, word in (("all", "; "), ("any", " or ")):
-        if form in predicate:
-            return word.join(condition(part, catalogue) for part in predicate[form])
-    for form in ("any_node", "all_nodes", "seen"):
-        if form in predicate:
-            return condition(predicate[form], catalogue)
-    if "not" in predicate:
-        inner = next(iter(predicate["not"].values()))
-        opposite = _OPPOSITES.get(inner["op"], "==")
-        value = False if inner["value"] is True else inner["value"]
-        return condition({**inner, "op": opposite, "value": value}, catalogue)
-    entry, value = catalogue[predicate["signal"]], predicate["value"]
-    title, unit = str(entry["title"]), str(entry["unit"])
-    if predicate["op"] == "==" and not value:
-        return "no " + title.removeprefix("a ").removeprefix("an ")
-    limit = f"{_LIMITS[predicate['op']]} {show(value, unit)}".strip()
-    return title if unit == "bool" else f"{title}: {limit}"
-
-
 def criteria(
     success: Mapping[str, Any], signals: SignalSet, catalogue: Mapping[str, Mapping[str, Any]]
 ) -> list[Criterion]:
@@ -163,12 +137,5 @@ def criteria(
     value = signals.value(name)
     wanted = "" if unit == "bool" else f"{_LIMITS[success['op']]} {show(limit, unit)}".strip()
     met = None if value is None else bool(OPERATORS[success["op"]](value, limit))
-    return [
-        {
-            "signal": name,
-            "title": entry["title"],
-            "limit": wanted,
-            "value": show(value, unit),
-            "met": met,
-        }
-    ]
+    measured = show(value, unit)
+    return [Criterion(signal=name, title=entry["title"], limit=wanted, value=measured, met=met)]

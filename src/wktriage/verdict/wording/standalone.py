@@ -105,16 +105,10 @@ def answer(reading: Reading, proposed: NextExperiment) -> explanation.Wording:
         step = _by_hand(proposed, say("benchstat"))
     else:
         headline, step = _headline(bundle, listed), _next_step(bundle, listed, proposed)
-    return explanation.Wording(
-        headline,
-        [*_reasons(bundle, listed, headline), *scrapes.stages(scraped), *scrapes.queues(scraped)],
-        step,
-        dict.fromkeys(of_runs, "none")
-        | {
-            "read": read,
-            "app_logs" if bundle.texts else "metrics" if bundle.scrapes else "pprof": read,
-        },
-    )
+    reasons = _reasons(bundle, listed, headline) + scrapes.stages(scraped) + scrapes.queues(scraped)
+    kind = "app_logs" if bundle.texts else "metrics" if bundle.scrapes else "pprof"
+    evidence = dict.fromkeys(of_runs, "none") | {"read": read, kind: read}
+    return explanation.Wording(headline, reasons, step, evidence)
 
 
 def _how_read(bundle: Bundle) -> str:
@@ -136,11 +130,10 @@ def _how_read(bundle: Bundle) -> str:
             f"after line {traces.MAX_PARSED_LINES}, only stacks and errors were searched for"
         )
     unread = bundle.topology.unread
-    more = [f"{counted(len(unread) - LISTED_PER_KIND, 'more file')} left out"] * (
-        len(unread) > LISTED_PER_KIND
-    )
-    notes = [clean(note, 200) for note in unread[:LISTED_PER_KIND]]
-    return "; ".join([*parts, *notes, *more, *bundle.budget.statements()]) or "nothing"
+    parts += [clean(note, 200) for note in unread[:LISTED_PER_KIND]]
+    if more := len(unread[LISTED_PER_KIND:]):
+        parts.append(f"{counted(more, 'more file')} left out")
+    return "; ".join([*parts, *bundle.budget.statements()]) or "nothing"
 
 
 def _headline(bundle: Bundle, listed: Sequence[Finding]) -> str:
@@ -186,11 +179,8 @@ def _summary(bundle: Bundle, listed: Sequence[Finding]) -> str:
     goroutines = sum(stack.value for stack in seen)
     if listed:
         first = listed[0]
-        minor = (
-            first.kind in WAITS
-            and not stands_out(first)
-            and (len(seen) > EXCERPT or goroutines > CROWD_GOROUTINES)
-        )
+        whole_dump = len(seen) > EXCERPT or goroutines > CROWD_GOROUTINES
+        minor = whole_dump and first.kind in WAITS and not stands_out(first)
         text, before = findings.text(first), _error_before(first, listed[1:])
         # The longest wait in a block profile is usually idle, but it may be an exhausted pool.
         longest = max(listed, key=_blocked_seconds)
@@ -245,20 +235,17 @@ def _reasons(bundle: Bundle, listed: Sequence[Finding], headline: str) -> list[R
     cited: dict[str, tuple[Citation, ...]] = {}
     for finding in listed:
         cited.setdefault(findings.text(finding), finding.citations)
-    texts = list(cited)
-    if not texts:
+    if not cited:
         files = [file for file in bundle.files if file.startswith("pprof/") or file in bundle.texts]
-        files, texts = [*bundle.execution_traces, *bundle.scrapes, *files], [headline]
-        cited[texts[0]] = tuple(
-            bundle.cite(file) for file in files[:LISTED_PER_KIND] if bundle.sha256(file)
-        )
+        files = [*bundle.execution_traces, *bundle.scrapes, *files][:LISTED_PER_KIND]
+        cited[headline] = tuple(bundle.cite(file) for file in files if bundle.sha256(file))
     return [
         Reason(
             rule="profiles" if position else "code",
             text=say("worth_a_look", text=text) if position else text,
             citations=[citation.as_dict() for citation in cited[text]],
         )
-        for position, text in enumerate(texts[: LISTED_PER_KIND + 1])
+        for position, text in enumerate(list(cited)[: LISTED_PER_KIND + 1])
     ]
 
 

@@ -17,22 +17,11 @@ from wktriage.diagnosis.text import clean, confidence_word, counted, join, rough
 if TYPE_CHECKING:
     from jinja2 import Environment, Template
 
-FILES = (
-    "findings.yml",
-    "sentences.yml",
-    "standalone.yml",
-    "critical_path.yml",
-    "growth.yml",
-    "gaps.yml",
-    "gate.yml",
-    "scrapes.yml",
-    "deliveries.yml",
-    "client.yml",
-    "advice.yml",
-    "evidence.yml",
-    "verdict_text.yml",
-)
-"""The template files. Entries under a file's ``words`` key are available to all templates."""
+FILES = sorted({file.name for file in Path(__file__).parent.glob("*.yml")} - {"explanation.yml"})
+"""The files with named templates. Entries under the key ``words`` are available to all of them.
+
+explanation.yml has a different structure, and is read by ``sentences.py``.
+"""
 
 
 def say(name: str, /, **values: object) -> str:

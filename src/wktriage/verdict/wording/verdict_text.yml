@@ -39,7 +39,6 @@ command_note: >-
   {% if left_out %}The run also set {{ left_out | join(', ') }}.
   Unknown settings are not copied from a bundle. If you trust them, add them with --node-env.{% endif %}
 
-expected_next: "in the next run: {{ condition }}"
 code_change: "change needed: {{ code_change_needed }}. {{ reason }}"
 unknown_count: "{{ count | counted('open question') }}, listed in the report"
 metrics_not_exported: >-
