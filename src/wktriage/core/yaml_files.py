@@ -13,13 +13,13 @@ from wktriage.core.errors import UsageError
 T = TypeVar("T")
 
 # The C loader is ten times as fast; loading YAML takes most of the startup time.
-_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+SAFE_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 MAX_DEPTH, MAX_EVENTS, MAX_MERGED_KEYS = 40, 400_000, 5_000
 """Limits for YAML from evidence: nesting depth, parser events, keys of a mapping after merging."""
 
 
-class _EvidenceLoader(_LOADER):  # type: ignore[misc, valid-type] # one of two classes
+class _EvidenceLoader(SAFE_LOADER):  # type: ignore[misc, valid-type] # one of two classes
     """Bounds merge keys: mappings that merge each other twice grow exponentially."""
 
     def flatten_mapping(self, node: yaml.MappingNode) -> None:
@@ -37,7 +37,7 @@ def parse_evidence(text: str) -> Any:
     depth = 0
     try:
         # Checked first, because loading a very deep document crashes the C loader.
-        for number, event in enumerate(yaml.parse(text, Loader=_LOADER)):
+        for number, event in enumerate(yaml.parse(text, Loader=SAFE_LOADER)):
             if isinstance(event, yaml.CollectionStartEvent):
                 depth += 1
             elif isinstance(event, yaml.CollectionEndEvent):
@@ -59,7 +59,7 @@ def parse_evidence(text: str) -> Any:
 def read_mapping(path: Path) -> dict[str, Any]:
     """Return the mapping in a YAML file. Raises UsageError with the file's name."""
     try:
-        raw = yaml.load(path.read_text(encoding="utf-8"), Loader=_LOADER)  # noqa: S506 (safe)
+        raw = yaml.load(path.read_text(encoding="utf-8"), Loader=SAFE_LOADER)  # noqa: S506 (safe)
     except (OSError, UnicodeDecodeError, yaml.YAMLError) as exc:
         raise UsageError(f"{shown(path)}: cannot be read: {exc}") from exc
     if not isinstance(raw, dict):

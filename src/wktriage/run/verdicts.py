@@ -54,7 +54,7 @@ def cached_summary(bundle: Path) -> bytes:
         stored = private_files.read(file, summary.CAP)
         if stored and receipts.exists(file, state + stored):
             return stored
-    fresh = summary.encoded(summary.summarize(_opened(bundle, state)))
+    fresh = summary.encoded(summary.summarize(open_cached(bundle)))
     with suppress(OSError, TriageError):
         private_files.write(file, fresh, synced=False)
         receipts.keep(file, state + fresh)
@@ -70,16 +70,16 @@ def open_cached(directory: Path) -> Bundle:
 
     Raises UsageError if the directory is not a bundle.
     """
-    return _opened(directory, _inputs(directory))
+    return _opened(directory, repr(_state(directory)))
 
 
 @lru_cache(maxsize=2)
-def _opened(directory: Path, _state: bytes) -> Bundle:
+def _opened(directory: Path, _state: str) -> Bundle:
     return Bundle.open(directory)
 
 
-def _analyze(bundle: Path, state: bytes) -> bytes:
-    return verdict_files.dump(classification.analyze(_opened(bundle, state)))
+def _analyze(bundle: Path, _state: bytes) -> bytes:
+    return verdict_files.dump(classification.analyze(open_cached(bundle)))
 
 
 _analyze_cached = lru_cache(maxsize=8)(_analyze)

@@ -12,6 +12,7 @@ import yaml
 
 from wktriage.core.errors import UsageError
 from wktriage.core.versions import SIM_CONFIG_TARGET
+from wktriage.core.yaml_files import SAFE_LOADER
 from wktriage.stack.driver import shifted
 
 COMPOSE_FILE = "docker-compose.yml"
@@ -27,7 +28,7 @@ def read_services(checkout: Path) -> dict[str, Any]:
     """
     compose_file = checkout / COMPOSE_FILE
     try:
-        doc = yaml.safe_load(compose_file.read_text(encoding="utf-8"))
+        doc = yaml.load(compose_file.read_text("utf-8"), SAFE_LOADER)  # noqa: S506 (safe)
     except (OSError, UnicodeDecodeError, yaml.YAMLError) as exc:
         reason = str(exc).splitlines()[0]
         raise UsageError(f"{compose_file} cannot be read as a compose file: {reason}") from exc
