@@ -23,14 +23,11 @@
         creates: "{{ base }}/hosts.yml"
 
     - name: Make binaries that are stand-ins
-      ansible.builtin.include_tasks: ../shared/tasks/binaries.yml
-      vars:
-        binaries_python: /usr/bin/python3
-        binaries_home: "{{ base }}/here/standin"
-        binaries_incident: h02
-        binaries_project: "{{ project }}"
-        binaries_program: "{{ lookup('ansible.builtin.pipe', wk_replay_program) }}"
-        binaries_archive: "{{ binaries_project }}/incidents/shared/{{ binaries_incident }}.tar.xz"
+      ansible.builtin.script:
+        cmd: >-
+          ../shared/files/prepare.py binaries {{ lookup('ansible.builtin.pipe', wk_replay_program) | quote }}
+          {{ wukongim_binary | dirname | quote }} {{ base | quote }}/here/standin /usr/bin/python3
+        executable: "{{ ansible_playbook_python | quote }}"
 
     - name: Give every host what they serve
       ansible.builtin.command:

@@ -10,23 +10,19 @@
         mode: "0755"
 
     - name: Make a checkout and an image of stand-ins
-      ansible.builtin.include_tasks: tasks/standins.yml
-      vars:
-        standins_image: wktriage-standin:molecule
-        standins_first_port: 25000
-        standins_incident: h02
-        standins_project: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}"
-        standins_program: "{{ lookup('ansible.builtin.pipe', wk_replay_program) }}"
-        standins_archive: "{{ standins_project }}/incidents/shared/{{ standins_incident }}.tar.xz"
+      ansible.builtin.script:
+        cmd: >-
+          files/prepare.py checkout {{ lookup('ansible.builtin.pipe', wk_replay_program) | quote }}
+          {{ wukongim_checkout | quote }}
+        executable: "{{ ansible_playbook_python | quote }}"
       when: wukongim_checkout is defined
 
     - name: Make binaries that are stand-ins
-      ansible.builtin.include_tasks: tasks/binaries.yml
+      ansible.builtin.script:
+        cmd: >-
+          files/prepare.py binaries {{ lookup('ansible.builtin.pipe', wk_replay_program) | quote }}
+          {{ directory }} {{ directory }} {{ ansible_playbook_python | quote }}
+        executable: "{{ ansible_playbook_python | quote }}"
       vars:
-        binaries_python: "{{ ansible_playbook_python }}"
-        binaries_home: "{{ wukongim_binary | dirname }}"
-        binaries_incident: h02
-        binaries_project: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}"
-        binaries_program: "{{ lookup('ansible.builtin.pipe', wk_replay_program) }}"
-        binaries_archive: "{{ binaries_project }}/incidents/shared/{{ binaries_incident }}.tar.xz"
+        directory: "{{ wukongim_binary | dirname | quote }}"
       when: wukongim_binary is defined
