@@ -11,6 +11,8 @@ INCIDENT ?=
 JOBS ?= 4
 # Many container images set this variable, which makes every command and task recompile its code.
 unexport PYTHONDONTWRITEBYTECODE
+# With this variable, Python reads each Ansible module from standard input one byte at a time.
+unexport PYTHONUNBUFFERED
 
 # The code that is shipped to hosts.
 HOST_CODE = plugins/modules plugins/module_utils src/wkcollect src/wkload src/wkreplay
@@ -74,10 +76,10 @@ lint-docs:
 	$(BIN)/mkdocs build --strict
 
 lint-ansible:
-	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint -q --exclude molecule/
+	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/python -m tools.ansible_lint -q --exclude molecule/
 
-lint-molecule: # Lints the Molecule playbooks, which starts Ansible once per playbook.
-	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint -q molecule/
+lint-molecule: # Checks the playbooks of the tests.
+	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/python -m tools.ansible_lint -q molecule/
 
 # The ansible-doc test is skipped, because it would import the filters in a Python that lacks wktriage.
 sanity: $(VENV)/.dev ## Run ansible-test sanity on the built collection
