@@ -107,7 +107,7 @@ def _with_history(name: str, fault: FaultKind | None, folder: Path) -> Path:
 
 def _load_tool(name: str, run: str, folder: Path) -> Path:
     with tarfile.open(PROJECT / f"tests/fixtures/load-tools/{name}.tar.xz") as packed:
-        packed.extractall(folder / name, filter="data")
+        packed.extractall(folder / name)  # our own fixture; Python before 3.11.4 has no filter
     with archive.open_input([folder / name / run]) as root:
         return Path(shutil.copytree(root, folder / "run"))
 
