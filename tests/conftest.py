@@ -47,8 +47,6 @@ hypothesis.settings.load_profile("any_machine")
 
 # No test reads or changes what the developer has had remembered.
 os.environ["WKTRIAGE_SETTINGS"] = "off"
-# Ansible polls while it waits for a task, which costs 1 % of a core at 0.01.
-os.environ["ANSIBLE_INTERNAL_POLL_INTERVAL"] = "0.03"
 
 # Newer Pythons warn about unpacking without a filter, and those before 3.11.4 have none.
 if hasattr(tarfile, "data_filter"):

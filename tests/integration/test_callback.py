@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from tests.support.incidents import in_full
 from tests.support.verdictfakes import verdict_with
 
 from wktriage.plugin_support import answers
@@ -157,7 +158,8 @@ def test_a_stack_without_hosts_is_an_error_that_says_what_to_do(playbook: Path) 
     assert json.loads(result.read_text())["wktriage_exit_code"] == 2
 
 
-@pytest.mark.parametrize("signum", [signal.SIGINT, signal.SIGTERM])
+# tests/e2e/test_searches.py interrupts a real run with SIGINT.
+@pytest.mark.parametrize("signum", [in_full(signal.SIGINT), signal.SIGTERM])
 def test_an_interruption_says_where_the_bundle_will_be_and_is_noted(
     playbook: Path, tmp_path: Path, signum: signal.Signals
 ) -> None:

@@ -15,6 +15,7 @@ from pathlib import Path
 import pytest
 from ansible.config.manager import find_ini_config_file
 from ansible_runner import Runner
+from tests.support.incidents import in_full
 
 from wktriage.cli import ansible
 from wktriage.core.errors import InfraError
@@ -33,7 +34,8 @@ def test_a_plugins_error_comes_back_with_its_exit_code(
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.parametrize("signum", [signal.SIGINT, signal.SIGTERM])
+# Both signals have the same handler, and the next test sends SIGTERM.
+@pytest.mark.parametrize("signum", [signal.SIGINT, in_full(signal.SIGTERM)])
 def test_a_signal_to_the_command_ends_ansible(tmp_path: Path, signum: int) -> None:
     started = tmp_path / "started"
     argv = ["sh", "-c", f"touch {started}; exec sleep 60"]
