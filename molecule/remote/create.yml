@@ -9,7 +9,8 @@
     project: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}"
     base: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}/stack/hosts"
     wk_replay_program: >-
-      {{ ansible_playbook_python | quote }} -c 'from wktriage.core import zipapps; print(zipapps.build("wkreplay"))'
+      {{ ansible_playbook_python | quote }}
+      {{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') | quote }}/molecule/shared/files/standin.py pack
   tasks:
     - name: Start the hosts
       ansible.builtin.command:

@@ -123,7 +123,7 @@ class ActionModule(TriageAction):
             self._watch(watch, spec, until_open=until_open)
         except KeyboardInterrupt:
             reason = record.facts(self.paths).interrupted or CONTROLLER_GONE
-            stop = [f"{self._out}/{host_tasks.PROGRAM}", "stop", self._out, "--reason", reason]
+            stop = [f"{self._out}/{host_tasks.PROGRAM}", "stop", self._out, reason]
             self._low_level_execute_command(shlex.join([self._python, *stop]))
             raise
         finally:

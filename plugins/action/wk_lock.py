@@ -16,6 +16,7 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
+from wkhost import wk_lease
 from wktriage.core.errors import InfraError
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import utc_now
@@ -66,10 +67,8 @@ class ActionModule(TriageAction):
             if lost := self._lost(WHOSE.format(**names)):
                 note(self.paths, ended_early=lost)
             return {"changed": False, "lost": lost}
-        result: dict[str, Any] = self._execute_module(
-            module_args={"request": request.as_dict(), "holder": holder, "files": files},
-            task_vars=task_vars,
-        )
+        asked = {"request": request.as_dict(), "holder": holder, "files": files}
+        result = self.call_module("wk_lock", asked, task_vars)
         if result.get("in_use"):
             raise InfraError(f"{task_vars['inventory_hostname']}: {result['msg']}")
         if result.get("taken"):
@@ -97,12 +96,7 @@ class ActionModule(TriageAction):
         self, names: dict[str, str], controller: int, start: str | None, runs_dir: Path
     ) -> None:
         """Renew the lease until the controller ends; then release it, or have the run stopped."""
-        os.setsid()
-        # Close all pipes, so that no one waits for this process.
-        null = os.open(os.devnull, os.O_RDWR)
-        for file in list(Path("/dev/fd").iterdir()):
-            with suppress(OSError):
-                os.dup2(null, int(file.name))
+        wk_lease.detach([])
         # Messages of the connection must not wait for the queue to a playbook that has ended.
         self._display.set_queue(None)
         due = 0.0

@@ -35,5 +35,4 @@ class ActionModule(TriageAction):
             "stack_options": stack_options(typed),
             "boot_id": preflight.boot_id({h: p.get("boot_id") for h, p in probes.items()}),
             "round_seconds": preflight.round_seconds(probes.values()),
-            "msg": "; ".join([*findings.notes, *findings.warnings]) or "all good",
         }

@@ -75,13 +75,13 @@ class ActionModule(TriageAction):
             return {"changed": True, **about}
         if state == "packed":
             return self._pack(arguments["secrets_file"], arguments["interrupted"], task_vars)
-        failed = record.failure(paths)
+        failed = record.facts(paths).failed
         recovery.close(paths)
         self._mention([paths])
         if self.request.keep_stack:
             self.say(f"The cluster {self.request.project} keeps running until you tear it down.")
         if failed is not None:
-            raise InfraError(failed)
+            raise InfraError(failed.message)
         return {"changed": True}
 
     def _mention(self, runs: list[record.RunPaths]) -> set[str]:

@@ -18,17 +18,16 @@ from wktriage.stack import drivers, releases, support
 from wktriage.stack.driver import Site
 from wktriage.stack.reports import HostReport
 
-STATES = ("downloaded", "described", "placed", "recorded", "identified", "created")
+STEPS = ("downloaded", "described", "placed", "recorded")
+STACK_STATES = ("identified", "created", "started", "absent")
 
 
 class ActionModule(TriageAction):
     ARGUMENTS = {
         "request": REQUEST,
-        "state": {"type": "str", "required": True, "choices": STATES},
+        "state": {"type": "str", "required": True, "choices": STEPS + STACK_STATES},
         "work_dir": {"type": "path", "default": ""},
         "hosts": {"type": "list", "elements": "str", "default": ["localhost"]},
-        "address": {"type": "str", "default": "127.0.0.1"},
-        "held_ports": {"type": "dict", "default": {}},
         "reports": {"type": "dict", "default": {}},
         "templates": {"type": "list", "elements": "str", "default": []},
         "sources": {"type": "dict", "default": {}},
@@ -44,8 +43,6 @@ class ActionModule(TriageAction):
             work_dir=Path(arguments["work_dir"] or self.paths.work),
             hosts=tuple(arguments["hosts"]),
             sim_env=sim_env(request),
-            address=arguments["address"],
-            held_ports=arguments["held_ports"],
             reports=convert(plain(arguments["reports"]), dict[str, HostReport], "reports"),
             templates=tuple(
                 Path(self._find_needle("templates", name)).read_text("utf-8")
@@ -74,7 +71,11 @@ class ActionModule(TriageAction):
                 private_files.write(site.config(process), config.encode())
             return {"changed": False, "process": process, "config": config}
         if self.dry:
-            return {"changed": state == "created"}
+            return {"changed": state in ("created", "started")}
+        if state == "started":
+            return {"changed": driver.start(request)}
+        if state == "absent":
+            return {"changed": driver.remove(request.project, self.paths.runs_dir)}
         site.work_dir.mkdir(parents=True, exist_ok=True)
         create = state == "created"
         stack = driver.create(request, site) if create else driver.identify(request, site)

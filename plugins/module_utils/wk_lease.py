@@ -16,6 +16,7 @@ import fcntl
 import glob
 import json
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -148,7 +149,10 @@ def take(files: list[str], holder: dict[str, Any], host_dir: str, project: str) 
         raise
     if os.fork() == 0:
         try:
-            detach()
+            detach([fd for _, fd in taken])
+            # An Ansible worker has its own handler, which this process may have inherited.
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+            os.chdir("/")
             keep(taken, host_dir, project)
         finally:
             os._exit(0)
@@ -163,15 +167,18 @@ def release_all(taken: list[tuple[str, int]]) -> None:
                 os.remove(path)
 
 
-def detach() -> None:
-    """Continue in a detached process, without the caller's session and pipes."""
+def detach(kept: list[int]) -> None:
+    """Continue in a detached process, and close all file descriptors except for the ``kept`` ones.
+
+    The caller's parent would otherwise wait for the pipes that this process has inherited.
+    """
     os.setsid()
     if os.fork():
         os._exit(0)
-    os.chdir("/")
     null = os.open(os.devnull, os.O_RDWR)
-    for fd in (0, 1, 2):
-        os.dup2(null, fd)
+    for fd in set(map(int, os.listdir("/dev/fd"))) - set(kept):
+        with contextlib.suppress(OSError):
+            os.dup2(null, fd)
 
 
 def keep(taken: list[tuple[str, int]], host_dir: str, project: str) -> None:
@@ -203,9 +210,9 @@ def end(host_dir: str, project: str) -> None:
         if collecting or running or (containers and time.monotonic() < patience):
             quiet = time.monotonic() + SETTLE_SECONDS
         if not collecting or time.monotonic() > patience:
-            # Replay servers end when their pidfile is gone.
+            # A replay server ends when its pidfile is gone.
             with contextlib.suppress(OSError):
-                os.remove(os.path.join(host_dir, ".replay", project, "replay.pid"))
+                os.remove(os.path.join(host_dir, ".replay", project + ".pid"))
             if containers:
                 with contextlib.suppress(wk_docker.DockerError):
                     wk_docker.run(["stop", *containers])
@@ -243,6 +250,6 @@ def collectors(host_dir: str, project: str) -> list[str]:
 def still_collects(out: str) -> bool:
     """Ask a collector to finish early; return whether it is still running."""
     reason = "the controller ended before the run did"
-    command = [sys.executable, out + "/collector.pyz", "stop", out, "--reason", reason]
+    command = [sys.executable, out + "/collector.pyz", "stop", out, reason]
     asked = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
     return b'"alive":true' in asked.stdout.replace(b" ", b"")

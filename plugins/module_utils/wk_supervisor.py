@@ -37,6 +37,16 @@ class ProcessError(Exception):
     """An action on a process failed; the message says why and what to do."""
 
 
+def is_locked(path: str) -> bool:
+    """Return whether a process holds an exclusive ``flock`` on a file, which may be missing."""
+    try:
+        with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return True
+    return False
+
+
 class Process:
     """A process of the stack, identified by its directory."""
 
@@ -59,14 +69,7 @@ class Process:
 
     def alive(self) -> bool:
         """Return whether the process or its supervisor is running."""
-        try:
-            with open(self.path("pid")) as pid:
-                fcntl.flock(pid, fcntl.LOCK_SH | fcntl.LOCK_NB)
-        except FileNotFoundError:
-            return False
-        except BlockingIOError:
-            return True
-        return False
+        return is_locked(self.path("pid"))
 
     def pid(self) -> int | None:
         """Return its pid while it is running."""
@@ -273,18 +276,6 @@ def check_programs(ours: list[Process]) -> None:
             raise ProcessError("%s has changed since it was checked: start the run again" % program)
 
 
-def start_all(ours: list[Process]) -> None:
-    """Start processes concurrently, because a running process would slow down later starts.
-
-    Raises ProcessError if one can't be executed.
-    """
-    # Imported here, since each supervisor would take longer to start.
-    from concurrent.futures import ThreadPoolExecutor
-
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(Process.start, ours))
-
-
 def forbid_starts(top: str) -> None:
     """Remove a stack's program, so that a remaining task of a dead controller can't start more.
 
@@ -312,7 +303,7 @@ def remove(top: str) -> bool:
     return True
 
 
-VERBS = ("start", "stop", "kill", "restart", "pause", "unpause", "logs", "state")
+VERBS = ("start", "stop", "kill", "restart", "pause", "unpause", "state")
 
 
 def act(verb: str, directory: str) -> None:
@@ -325,9 +316,6 @@ def act(verb: str, directory: str) -> None:
         process.start()
     if verb in ("pause", "unpause"):
         process.send(signal.SIGSTOP if verb == "pause" else signal.SIGCONT)
-    if verb == "logs":
-        with open(process.log_file, "rb") as log:
-            shutil.copyfileobj(log, sys.stdout.buffer)
     if verb == "state":
         sys.stdout.write("%s %s\n" % (process.state(), process.pid()))
     if verb == "supervise":

@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Build, create, start and remove the stack's containers on their host."""
+"""Build, create and remove the stack's containers on their host."""
 
 from __future__ import annotations
 
@@ -58,7 +58,8 @@ def built(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         image = wk_docker.image(params["image"])
     if image is None:
         raise wk_docker.DockerError("image %s is not present: build or load it" % params["image"])
-    return {"changed": changed, "report": {"image_id": image["Id"], "image_built": changed}}
+    report = {"image_id": image["Id"], "image_built": changed, "image_was_outdated": outdated}
+    return {"changed": changed, "report": report}
 
 
 def absent(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
@@ -104,17 +105,6 @@ def created(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     return {"changed": True, "diff": data["diff"], "report": report}
 
 
-def started(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Start containers with one command, as a single node gives up after 30 s."""
-    if check_mode and not wk_docker.containers(params["project"]):
-        return {"changed": True}
-    containers = containers_of(params["project"], params["services"])
-    idle = [each["Id"] for each in containers if not each["State"]["Running"]]
-    if idle and not check_mode:
-        wk_docker.run(["start", *idle])
-    return {"changed": bool(idle)}
-
-
 def containers_of(project: str, services: list[str]) -> list[dict[str, Any]]:
     """Return the container of each service. Raises DockerError when one is missing."""
     found = wk_docker.services(project)
@@ -127,7 +117,7 @@ def containers_of(project: str, services: list[str]) -> list[dict[str, Any]]:
     return [found[name] for name in services]
 
 
-STATES = {state.__name__: state for state in (built, empty, created, started, absent)}
+STATES = {state.__name__: state for state in (built, empty, created, absent)}
 SPEC: dict[str, Any] = {
     "argument_spec": {
         "state": {"type": "str", "required": True, "choices": list(STATES)},
@@ -148,7 +138,6 @@ SPEC: dict[str, Any] = {
         ("state", "built", ["image", "files", "services"]),
         ("state", "empty", ["directory"]),
         ("state", "created", ["files", "services", "image", "data", "query"]),
-        ("state", "started", ["services"]),
         ("state", "absent", ["directory"]),
     ],
 }

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   module: wk_compose
-  short_description: Run the stack's containers on a host
+  short_description: Create and remove the stack's containers on a host
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
     - Calls C(docker) and C(docker compose) on the host.
@@ -10,11 +10,11 @@ DOCUMENTATION:
     state:
       description:
         - V(built) finds or builds the image. V(empty) replaces an earlier stack with an empty O(directory).
-        - V(created) creates the containers of O(services), and V(started) starts them, all at once.
+        - V(created) creates the containers of O(services). C(wk_members) starts them.
         - V(absent) removes containers and O(directory), but keeps data.
       type: str
       required: true
-      choices: [built, empty, created, started, absent]
+      choices: [built, empty, created, absent]
     project:
       description: Name of the Compose project.
       type: str
@@ -27,7 +27,7 @@ DOCUMENTATION:
       type: list
       elements: str
     services:
-      description: The services to create or start. The image is built for the first.
+      description: The services to create. The image is built for the first.
       type: list
       elements: str
     image:
@@ -69,11 +69,11 @@ DOCUMENTATION:
       type: dict
       default: {}
 EXAMPLES: |
-  - name: Start the simulator
+  - name: Remove the stack
     wukongim.triage.wk_compose:
-      state: started
+      state: absent
       project: wktriage
-      services: [wk-sim]
+      directory: /srv/runs/.compose/wktriage
 RETURN:
   report:
     description: Facts about the image or the containers, for C(wk_stack).

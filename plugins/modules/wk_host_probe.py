@@ -146,7 +146,7 @@ def docker(project: str, image: str | None, ports_taken: bool) -> dict[str, Any]
         found["image_missing"] = image is not None and wk_docker.image(image) is None
         if ports_taken:
             found["running"] = list(map(wk_docker.summary, wk_docker.containers(running_only=True)))
-        found["stale"] = bool(wk_docker.own_containers(project))
+        wk_docker.own_containers(project)  # raises if the project is someone else's
     except wk_docker.DockerError as exc:
         found["problem"] = str(exc)
     return found
@@ -173,7 +173,6 @@ def run(asked: dict[str, Any], _check_mode: bool) -> dict[str, Any]:
         "data_root_problem": data_root_problem(directories["data_root"], asked["wipe"]),
         "disks": {name: disk(path) for name, path in directories.items()},
         "epoch": time.time(),
-        "python": platform.python_version(),
         "taken": {port: who for port, who in holders.items() if who is not None},
         "unreached": unreached(asked["peers"]),
     }

@@ -4,7 +4,7 @@ DOCUMENTATION:
   short_description: Inspect a host before a run
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
-    - Reports clock, boot id, Python version, free disk space, which processes use the TCP ports that
+    - Reports clock, boot id, free disk space, which processes use the TCP ports that
       the stack needs, and which other hosts can't be reached.
     - Changes nothing. Unknown values are C(null), for example without C(/proc).
   options:
@@ -52,6 +52,5 @@ RETURN:
       boot_id: 3f2b0d3e-9d0c-4b8e-9a57-3f6ad1d4f1b0
       disks: {data_root: {free_bytes: 80000000000, total_bytes: 250000000000, filesystem: ext4}}
       epoch: 1760000000.123
-      python: 3.11.2
       taken: {"15001": "pid 812 (nginx)"}
       unreached: {"node2.bench:21013": Name or service not known}

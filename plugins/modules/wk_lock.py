@@ -11,25 +11,31 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils import wk_lease
 
+SPEC: dict[str, Any] = {
+    "argument_spec": {
+        "request": {"type": "dict", "required": True},
+        "holder": {"type": "dict", "required": True},
+        "files": {"type": "list", "elements": "path", "required": True},
+    }
+}
 
-def main() -> None:
-    """Run the module."""
-    module = AnsibleModule(
-        argument_spec={
-            "request": {"type": "dict", "required": True},
-            "holder": {"type": "dict", "required": True},
-            "files": {"type": "list", "elements": "path", "required": True},
-        },
-    )
-    request: dict[str, Any] = module.params["request"]
-    files, holder = module.params["files"], module.params["holder"]
+
+def run(asked: dict[str, Any], _check_mode: bool) -> dict[str, Any]:
+    """Return the task's result."""
+    request, files, holder = asked["request"], asked["files"], asked["holder"]
     try:
         taken = wk_lease.take(files, holder, request["host_dir"], request["project"])
     except wk_lease.LockHeldError as exc:
-        module.fail_json(msg=str(exc), in_use=True)
+        return {"failed": True, "msg": str(exc), "in_use": True}
     except OSError as exc:
-        module.fail_json(msg="The stack's lock file cannot be created: %s" % exc)
-    module.exit_json(changed=False, taken=taken)
+        return {"failed": True, "msg": "The stack's lock file cannot be created: %s" % exc}
+    return {"changed": False, "taken": taken}
+
+
+def main() -> None:
+    """Run the module."""
+    module = AnsibleModule(**SPEC)
+    module.exit_json(**run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

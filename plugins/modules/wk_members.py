@@ -139,7 +139,9 @@ def start(members: list[dict[str, Any]], delay: float, check_mode: bool) -> bool
     changed = bool(processes or containers)
     if changed and not check_mode:
         time.sleep(max(0.0, due - time.monotonic()))
-        wk_supervisor.start_all(processes)
+        # Start them concurrently, because a running process would slow down later starts.
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(wk_supervisor.Process.start, processes))
         if containers:
             wk_docker.run(["start", *containers])
     return changed

@@ -1,13 +1,12 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Create, start and remove the stack's processes on one host."""
+"""Create and remove the stack's processes on one host."""
 
 from __future__ import annotations
 
 import json
 import os
-import shutil
 import sys
 from typing import Any
 
@@ -46,16 +45,6 @@ def create(top: str, processes: list[dict[str, Any]], files: dict[str, str]) -> 
     wk_supervisor.install(top)
 
 
-def start(top: str, names: list[str], check_mode: bool) -> bool:
-    """Start those of these processes that don't run; return whether there were any."""
-    named = (Process(os.path.join(top, name)) for name in names)
-    idle = [process for process in named if not process.alive()]
-    if not check_mode:
-        wk_supervisor.check_programs(idle)
-        wk_supervisor.start_all(idle)
-    return bool(idle)
-
-
 def absent(top: str, forget_binaries: bool, check_mode: bool) -> bool:
     """Stop and remove the stack, and optionally its binaries; return whether anything existed."""
     copied = binaries_of(top)
@@ -69,18 +58,13 @@ def absent(top: str, forget_binaries: bool, check_mode: bool) -> bool:
 
 SPEC: dict[str, Any] = {
     "argument_spec": {
-        "state": {
-            "type": "str",
-            "required": True,
-            "choices": ["created", "started", "absent"],
-        },
+        "state": {"type": "str", "required": True, "choices": ["created", "absent"]},
         "directory": {"type": "path", "required": True},
         "processes": {"type": "list", "elements": "dict", "default": []},
         "configs": {"type": "dict", "default": {}},
         "data": {"type": "dict", "default": {}},
         "forget_binaries": {"type": "bool", "default": False},
         "data_root": {"type": "path", "default": ""},
-        "names": {"type": "list", "elements": "str", "default": []},
     }
 }
 
@@ -97,13 +81,11 @@ def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     diff = [{"before": "", "after": text, "after_header": path} for path, text in files.items()]
     report: dict[str, Any] = {"python": sys.executable}
     try:
-        if state == "started":
-            changed = start(top, asked["names"], check_mode)
-        elif state == "absent":
+        if state == "absent":
             if asked["data_root"] and not os.path.lexists(top):
                 wk_data_root.check_unused(asked["data_root"])
             changed = absent(top, asked["forget_binaries"], check_mode)
-        elif changed and not check_mode:
+        elif not check_mode:
             create(top, asked["processes"], files)
         if asked["data"].get("nodes"):
             data = wk_data_root.provide(check_mode, **asked["data"])
@@ -111,7 +93,7 @@ def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
             report.update(data["report"])
     except (wk_supervisor.ProcessError, wk_data_root.DataRootError) as exc:
         return {"failed": True, "msg": str(exc)}
-    except (OSError, shutil.Error) as exc:
+    except OSError as exc:
         return {"failed": True, "msg": "%s: %s" % (top, exc)}
     return {"changed": changed, "diff": diff, "report": report}
 

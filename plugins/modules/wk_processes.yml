@@ -1,20 +1,20 @@
 ---
 DOCUMENTATION:
   module: wk_processes
-  short_description: Run the stack's processes on a host
+  short_description: Create and remove the stack's processes on a host
   author: WuKongIM triage harness authors (@WuKongIM)
   description:
-    - Runs the nodes and the simulator of a host. Each has its own directory, and a supervisor that
-      restarts it if it ends.
+    - Prepares the nodes and the simulator of a host. Each has its own directory, and a supervisor that
+      restarts it if it ends. C(wk_members) starts them.
   options:
     state:
       description:
         - C(created) installs the supervisor and the configuration files without starting anything. It first
           stops and removes an earlier stack.
-        - C(started) starts the named processes. C(absent) stops and removes them, but keeps data.
+        - C(absent) stops and removes the processes, but keeps data.
       type: str
       required: true
-      choices: [created, started, absent]
+      choices: [created, absent]
     directory:
       description: The stack's directory on the host.
       type: path
@@ -48,17 +48,11 @@ DOCUMENTATION:
       description: If set, C(absent) fails when it finds no stack although nodes are still using this data directory.
       type: path
       default: ""
-    names:
-      description: Names of the processes to start. Needed for C(started).
-      type: list
-      elements: str
-      default: []
 EXAMPLES: |
-  - name: Start the nodes of this host, all at once
+  - name: Remove the stack
     wukongim.triage.wk_processes:
-      state: started
+      state: absent
       directory: /srv/runs/.processes/wktriage
-      names: [wk-node1]
 RETURN:
   report:
     description: Facts about the host's part of the stack.

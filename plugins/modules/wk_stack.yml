@@ -18,9 +18,10 @@ DOCUMENTATION:
         - V(placed) returns the variables for the hosts' tasks and templates.
         - V(recorded) keeps a copy of the configuration of a process, for fingerprint and bundle, and returns it.
         - V(identified) writes C(stack.json). V(created) writes C(topology.json), too, and restores a snapshot of data.
+        - V(started) and V(absent) start and remove a stack that runs on the controller, such as a replay.
       type: str
       required: true
-      choices: [downloaded, described, placed, recorded, identified, created]
+      choices: [downloaded, described, placed, recorded, identified, created, started, absent]
     downloads:
       description: The results of C(get_url) for the archives of a release.
       type: list
@@ -35,14 +36,6 @@ DOCUMENTATION:
       type: list
       elements: str
       default: [localhost]
-    address:
-      description: Address on which the stack's processes listen.
-      type: str
-      default: 127.0.0.1
-    held_ports:
-      description: For each host, the ports that its processes already use, by process name.
-      type: dict
-      default: {}
     reports:
       description: For each host, the reports of the driver's modules.
       type: dict

@@ -1,8 +1,8 @@
 """Collect a run's evidence on this host.
 
-collector.pyz start SPEC.json              start in the background
-collector.pyz stop OUTDIR [--reason TEXT]  finish early and keep the evidence so far
-collector.pyz pack OUTDIR TARFILE          pack the evidence as tar.gz, after the end or with --stop
+collector.pyz start SPEC.json             start in the background
+collector.pyz stop OUTDIR REASON          finish early and keep the evidence so far
+collector.pyz pack OUTDIR TARFILE REASON  stop if necessary, and pack the evidence as tar.gz
 """
 
 from __future__ import annotations
@@ -10,39 +10,22 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable
 
-from wkcollect import command
+from wkcollect.command import CommandError, pack, start, stop
+
+COMMANDS: dict[str, Callable[..., str]] = {"start": start, "stop": stop, "pack": pack}
 
 
-def main(argv: Sequence[str] | None = None) -> int:
-    """Run one command; return 0, or 1 (did not start), 2 (invalid usage) or 3 (still running)."""
-    parser = argparse.ArgumentParser(
-        prog="collector.pyz",
-        description=__doc__,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
-    commands = parser.add_subparsers(dest="command", required=True)
-    commands.add_parser("start").add_argument("spec_file", help="JSON: what to collect")
-    stop = commands.add_parser("stop")
-    stop.add_argument("out")
-    stop.add_argument("--reason", default="asked to stop")
-    pack = commands.add_parser("pack")
-    pack.add_argument("out")
-    pack.add_argument("tar_file")
-    pack.add_argument("--stop", dest="reason", help="stop a running collector, with this reason")
-    options = vars(parser.parse_args(argv))
+def main() -> None:
+    """Run one command and print its result as JSON, or exit with a one-line error."""
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("command", choices=COMMANDS)
+    parser.add_argument("arguments", nargs=argparse.REMAINDER)
+    options = parser.parse_args()
     # The evidence may contain secrets until it becomes a bundle.
     os.umask(0o077)
     try:
-        answer = getattr(command, options.pop("command"))(**options)
-    except (command.CommandError, OSError) as error:
-        # OSError: for example, a full disk.
-        sys.stderr.write(f"collector: {error}\n")
-        return getattr(error, "code", command.WRONG)
-    sys.stdout.write(answer + "\n")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        sys.stdout.write(COMMANDS[options.command](*options.arguments) + "\n")
+    except (CommandError, OSError) as error:
+        sys.exit(f"collector: {error}")

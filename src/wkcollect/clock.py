@@ -77,28 +77,18 @@ class Slot(NamedTuple):
     lateness: float
 
 
-class Cadence:
-    """A fixed schedule at start + n * interval seconds. Missed slots are skipped and counted."""
+def slots(start: float, interval: float, over: threading.Event) -> Iterator[Slot]:
+    """Yield a slot at each monotonic time ``start + n * interval``, until ``over`` is set.
 
-    def __init__(self, start: float, interval: float, over: threading.Event) -> None:
-        self.start = start
-        self.interval = interval
-        self.missed = 0
-        self._over = over
-
-    def slots(self) -> Iterator[Slot]:
-        """Yield each slot when it is due, until ``over`` is set."""
-        number = 0
-        while not self._over.is_set():
-            due = self.start + number * self.interval
-            delay = due - time.monotonic()
-            if delay > 0 and self._over.wait(delay):
-                return
-            yield Slot(number, due, time.monotonic() - due)
-            following = int((time.monotonic() - self.start) // self.interval) + 1
-            following = max(number + 1, following)
-            self.missed += following - number - 1
-            number = following
+    Slots that pass while the caller is busy are skipped.
+    """
+    number = 0
+    while True:
+        due = start + number * interval
+        if over.wait(max(0.0, due - time.monotonic())):
+            return
+        yield Slot(number, due, time.monotonic() - due)
+        number = max(number, int((time.monotonic() - start) // interval)) + 1
 
 
 def spread(lateness: Sequence[float]) -> dict[str, float | None]:

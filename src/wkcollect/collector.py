@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import Any
 
 from wkcollect import client, logs, samplers
-from wkcollect.clock import Cadence
+from wkcollect.clock import slots
 from wkcollect.evidence import SCHEMA_VERSION, compact_json, write_atomic
 from wkcollect.http import describe
 from wkcollect.profiles import DUMPS, Profiles
@@ -115,7 +115,7 @@ class Collector:
     def _publish_until_over(self) -> None:
         """Publish the state and check for a stop request, every second."""
         run = self.run
-        for _slot in Cadence(run.launched + 0.7, 1.0, run.over).slots():
+        for _slot in slots(run.launched + 0.7, 1.0, run.over):
             # An error in one step must not prevent the other.
             for step in (self._take_stop_request, self._take_release, self.publish):
                 try:

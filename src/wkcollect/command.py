@@ -32,7 +32,6 @@ from wkcollect.evidence import (
     write_atomic,
 )
 
-WRONG, FAILED, STILL_RUNNING = 2, 1, 3
 ENDED = "the collector was ended by a signal"
 #: Seconds for scrapes, heap dumps and logs after a stop.
 _FINISH_SECONDS = 90.0
@@ -40,15 +39,11 @@ _PACKED = ("evidence", "collectors.json", "collector.log", "state.json")
 
 
 class CommandError(Exception):
-    """A command failed; ``code`` is the exit code."""
-
-    def __init__(self, message: str, code: int = WRONG) -> None:
-        super().__init__(message)
-        self.code = code
+    """A command failed; the message says why."""
 
 
 def start(spec_file: str) -> str:
-    """Start the collector in the background; return its pid and directory as JSON.
+    """Start the collector in the background; return its pid as JSON.
 
     It forks and does not execute a new program, so that the zipapp may be deleted.
     """
@@ -76,7 +71,7 @@ def start(spec_file: str) -> str:
     with os.fdopen(reader, "rb") as pipe:
         answer = pipe.read().decode()
     if not answer:
-        raise CommandError(f"the collector did not start, see {out}/collector.log", FAILED)
+        raise CommandError(f"the collector did not start, see {out}/collector.log")
     return answer
 
 
@@ -96,7 +91,7 @@ def _detach(spec: dict[str, Any], writer: int) -> None:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     collector = Collector(spec)
     signal.signal(signal.SIGTERM, lambda _signum, _frame: collector.run.stop(ENDED))
-    mark = {"pid": os.getpid(), "out_dir": out}
+    mark = {"pid": os.getpid()}
     write_atomic(os.path.join(out, "pid"), compact_json(mark).encode())
     collector.publish()
     os.write(writer, compact_json(mark).encode())
@@ -143,22 +138,20 @@ def stop(out: str, reason: str) -> str:
         if mark and _running(out):
             with suppress(ProcessLookupError):
                 os.kill(mark["pid"], signal.SIGTERM)
-    return compact_json({"alive": _running(out), "out_dir": out})
+    return compact_json({"alive": _running(out)})
 
 
-def pack(out: str, tar_file: str, reason: str | None = None) -> str:
-    """Pack the evidence of a finished or dead collector; return path, size and hash as JSON.
+def pack(out: str, tar_file: str, reason: str) -> str:
+    """Pack the evidence of a finished or dead collector; return its size and hash as JSON.
 
-    With a ``reason``, a running collector is stopped first. An intact tar is not changed, so that
-    an interrupted download can be resumed.
+    A running collector is first stopped with ``reason``. An intact tar is not changed, so that an
+    interrupted download can be resumed.
     """
     end = time.monotonic() + _FINISH_SECONDS
     while _running(out):
-        if time.monotonic() > end or (reason is None and not _state(out).get("done")):
-            message = "the collector is still running: wait for it, or stop it first"
-            raise CommandError(message, STILL_RUNNING)
-        if reason is not None:
-            stop(out, reason)
+        if time.monotonic() > end:
+            raise CommandError(f"the collector did not finish within {_FINISH_SECONDS:.0f} s")
+        stop(out, reason)
         time.sleep(0.2)
     state = _state(out)
     window_file = os.path.join(out, "evidence", "window.json")
@@ -175,9 +168,7 @@ def pack(out: str, tar_file: str, reason: str | None = None) -> str:
     with open(tar_file, "rb") as source:
         for block in iter(lambda: source.read(1 << 20), b""):
             total.update(block)
-    size = os.path.getsize(tar_file)
-    answer = {"tar": tar_file, "bytes": size, "sha256": total.hexdigest()}
-    return compact_json({**answer, "done": bool(state.get("done"))})
+    return compact_json({"bytes": os.path.getsize(tar_file), "sha256": total.hexdigest()})
 
 
 def _add_counts(out: str) -> None:

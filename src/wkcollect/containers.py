@@ -9,7 +9,7 @@ from typing import Any
 from urllib.parse import quote
 
 from wkcollect import limits
-from wkcollect.clock import Cadence, Slot, iso, parse_iso
+from wkcollect.clock import Slot, iso, parse_iso, slots
 from wkcollect.http import RequestError, get, get_body, get_object, parse_json
 from wkcollect.kernel import KernelCounters
 from wkcollect.run import Row, Run, Target
@@ -183,7 +183,7 @@ class Events:
     def follow(self) -> None:
         """Fetch new events every second until the run is over."""
         tally = self._run.evidence.tally("events")
-        for _slot in Cadence(self._run.began + 0.25, 1.0, self._run.over).slots():
+        for _slot in slots(self._run.began + 0.25, 1.0, self._run.over):
             began = time.monotonic()
             try:
                 self._ask()

@@ -81,7 +81,6 @@ class Tally:
 
     def __init__(self, name: str) -> None:
         self.name = name
-        self.missed = 0
         self.error: str | None = None
         self.files: set[str] = set()
         self._ok = self._failed = self._timeouts = 0
@@ -122,7 +121,6 @@ class Tally:
             "status": self.status(),
             "duration_s": round(self._times[1] - self._times[0], 3) if self._times else 0.0,
             "files": sorted(self.files),
-            "missed_slots": self.missed,
             "error": self.error,
         }
 

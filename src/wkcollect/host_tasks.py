@@ -49,7 +49,7 @@ def await_end(out: str, seconds: int) -> None:
 def pack(out: str, program: bytes, reason: str) -> None:
     """Pack the evidence. If the collector is still running, stop it first with ``reason``."""
     if os.path.isdir(f"{out}/evidence"):
-        _run(out, program, "pack", out, f"{out}/evidence.tar.gz", "--stop", reason)
+        _run(out, program, "pack", out, f"{out}/evidence.tar.gz", reason)
     sys.stdout.write(NOTHING)
 
 

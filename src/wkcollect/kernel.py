@@ -80,11 +80,11 @@ def _count(counters: Counters, names: dict[Any, str], figures: Iterable[tuple[An
 
 
 class Proc:
-    """Access to /proc and /sys/fs/cgroup; both are None if missing (or hidden for a test)."""
+    """Access to /proc and /sys/fs/cgroup; both are None if missing."""
 
-    def __init__(self, hidden: bool = False) -> None:
-        self.root = None if hidden or not os.path.isdir("/proc/self") else "/proc"
-        self.cgroups = None if hidden or not os.path.isdir("/sys/fs/cgroup") else "/sys/fs/cgroup"
+    def __init__(self) -> None:
+        self.root = "/proc" if os.path.isdir("/proc/self") else None
+        self.cgroups = "/sys/fs/cgroup" if os.path.isdir("/sys/fs/cgroup") else None
         self.ticks, self.page = os.sysconf("SC_CLK_TCK"), os.sysconf("SC_PAGE_SIZE")
 
     def read(self, name: str) -> str:

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any, Dict
 
 from wkcollect import limits
-from wkcollect.clock import Cadence, Clock, first_slot, parse_iso
+from wkcollect.clock import Clock, first_slot, parse_iso, slots
 from wkcollect.evidence import FULL, Evidence, Reserve
 from wkcollect.http import RequestError, describe, get_body
 from wkcollect.kernel import Proc
@@ -39,8 +39,6 @@ class Run:
         self.nodes: list[Target] = spec.get("nodes") or []
         self.sim: Target | None = spec.get("sim") if self.lead else None
         self.targets = [*self.nodes, *([self.sim] if self.sim else []), *spec.get("workers", [])]
-        for target in self.targets:
-            target["handle"] = target.get("handle") or {}
         self.interval = float(spec.get("interval", 1.0))
         self.quiet = bool(spec.get("quiet_window"))
         self.out: str = spec["out_dir"]
@@ -55,7 +53,7 @@ class Run:
         self.began = first_slot(
             None if agreed is None else self.clock.mono(float(agreed)), self.interval, self.launched
         )
-        self.proc = Proc(bool(spec.get("hide_proc")))
+        self.proc = Proc()
         seconds, at_once = float(spec["window"]["seconds"]), bool(spec["window"].get("at_once"))
         self.window = Window(self.clock, seconds, self.interval, at_once)
         self.has_fault = "held_up_to" in spec["window"]
@@ -166,18 +164,15 @@ class Run:
         self, name: str, interval: float, offset: float, take: Callable[..., Any], *args: Any
     ) -> None:
         """Call take(*args, slot) in a thread, at every slot until sampling is over."""
-        cadence = Cadence(self.began + offset, interval, self.sampling_over)
 
         def body() -> None:
-            missed, tally = 0, self.evidence.tally(name)
-            for slot in cadence.slots():
+            tally = self.evidence.tally(name)
+            for slot in slots(self.began + offset, interval, self.sampling_over):
                 try:
                     take(*args, slot)
                 except Exception as error:
                     tally.note(time.monotonic(), error)
                     if getattr(error, "errno", None) in FULL:
                         self.window.invalidate("samples were lost: " + describe(error))
-                tally.missed += cadence.missed - missed
-                missed = cadence.missed
 
         self.spawn(name, body)

@@ -29,10 +29,8 @@ def start(run: Run) -> None:
     else:
         run.evidence.tally("status").settle("not_applicable")
     run.sample("host", run.interval, 0.05, HostUsage(run).take)
-    slow, timeout_for = (
-        run.spec.get("slow_interval", limits.SLOW_INTERVAL),
-        limits.SLOW_PROBE_TIMEOUT,
-    )
+    slow = run.spec.get("slow_interval", limits.SLOW_INTERVAL)
+    timeout = limits.SLOW_PROBE_TIMEOUT
     series = float(run.spec.get("series_interval", 10))
     for index, node in enumerate(run.nodes):
         share = index / len(run.nodes)
@@ -44,7 +42,7 @@ def start(run: Run) -> None:
             ("goroutines", "/debug/goroutines/summary", turn + 1.4),
         ):
             run.sample(
-                "health", slow, offset, _costly, sample_health, run, node, probe, path, timeout_for
+                "health", slow, offset, _costly, sample_health, run, node, probe, path, timeout
             )
         run.sample("cluster", slow, turn + 2.4, sample_cluster, run, node)
         # Scrape all nodes at the same time, so that their message counters can be compared.

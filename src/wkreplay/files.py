@@ -5,7 +5,6 @@ from __future__ import annotations
 import bisect
 import contextlib
 import json
-import os
 from pathlib import Path
 from typing import Any, Dict, NamedTuple
 
@@ -65,10 +64,3 @@ def read_object(path: Path) -> Row:
         if isinstance(value, dict):
             return value
     return {}
-
-
-def write_object(path: Path, content: Row) -> None:
-    """Write a JSON object atomically. Concurrent writers are safe."""
-    temporary = path.with_suffix(f".{os.urandom(8).hex()}.new")
-    temporary.write_text(json.dumps(content))
-    temporary.replace(path)

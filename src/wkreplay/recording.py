@@ -42,11 +42,8 @@ def classify_error(text: str | None) -> str:
 class Recording:
     """The recorded data of a bundle. Plain bundles (without a manifest) have less of it."""
 
-    def __init__(self, root: Path, from_window: bool = False) -> None:
-        """Read the bundle. With ``from_window``, a replay skips all that came before the window.
-
-        Raises ReplayError when there is no status timeline to replay.
-        """
+    def __init__(self, root: Path) -> None:
+        """Read the bundle. Raises ReplayError if it has no status timeline."""
         self.root = root
         self.topology = read_object(root / "topology.json")
         self.status = read_rows(root / "status.jsonl")
@@ -55,11 +52,8 @@ class Recording:
         self.sim_name = str((self.topology.get("sim") or {}).get("name") or "wk-sim")
         self.numbers = self._numbers()
         self.window = self._window()
-        self.begin = self.window[0] if from_window else self._begin()
-        health = read_rows(root / "health.jsonl")
-        last = [timeline.events[-1].at for timeline in (self.status, health) if timeline.events]
-        self.end = max(*last, self.window[1])
-        self.health = _split(health, "node", "probe")
+        self.begin = self._begin()
+        self.health = _split(read_rows(root / "health.jsonl"), "node", "probe")
         self.cluster = _split(read_rows(root / "cluster.jsonl"), "node")
         self.resources = _split(read_rows(root / "resources.jsonl"), "name")
         self.host = _split(read_rows(root / "host.jsonl"), "host")

@@ -15,7 +15,8 @@ from wkreplay.files import Event, Row, Timeline, read_object
 from wkreplay.recording import HANG, UNKNOWN, UP, Recording, classify_error
 from wkreplay.times import shift_client_events, shift_log_line, shift_metrics, shift_time
 
-LOG_KINDS = ("compose", "app", "error", "warn", "debug")
+LOG_KINDS = ("compose", "app", "error", "warn")
+CONTROL = "control"
 
 SLOW_MS = 50.0
 """Shorter response times are not replayed: they are mostly network latency."""
@@ -40,23 +41,19 @@ CUMULATIVE = {
 }
 """Counters in resources.jsonl and host.jsonl."""
 
-TEXT = "text/plain; charset=utf-8"
-BINARY = "application/octet-stream"
-
 
 class Answer(NamedTuple):
     """One HTTP response, or how the request fails (``state``)."""
 
     code: int = 200
     body: bytes = b""
-    kind: str = "application/json"
     delay_s: float = 0.0
     state: str = UP
     # Takes long, like a CPU profile: fails if the process fails in the meantime.
     long: bool = False
 
 
-NOT_RECORDED = Answer(501, b"not recorded\n", TEXT)
+NOT_RECORDED = Answer(501, b"not recorded\n")
 UNKNOWN_PATH = NOT_RECORDED._replace(code=404)
 
 
@@ -69,7 +66,7 @@ def failure(error: Any) -> Answer:
     """Return the failure for a recorded error text; HTTP errors are recorded as "HTTP 503"."""
     status = re.search(r"\bHTTP ([1-5]\d\d)\b", str(error))
     if status:
-        return Answer(int(status[1]), kind=TEXT)
+        return Answer(int(status[1]))
     state = classify_error(str(error))
     return NOT_RECORDED if state == UNKNOWN else Answer(state=state)
 
@@ -134,10 +131,10 @@ class Surface:
         elif kind == "events" and (recording.root / "events.jsonl").is_file():
             rows = [self._shifted(e.row, "time") for e in recording.events.until(moment)]
             text = "".join(json.dumps(row, ensure_ascii=False) + "\n" for row in rows)
-            return Answer(body=text.encode("utf-8"), kind="application/x-ndjson")
+            return Answer(body=text.encode("utf-8"))
         elif kind == "logs" and name in LOG_KINDS:
             lines = self.log_until(name, moment)
-            return NOT_RECORDED if lines is None else Answer(body=b"".join(lines), kind=TEXT)
+            return NOT_RECORDED if lines is None else Answer(body=b"".join(lines))
         elif kind != "events":
             path = recording.root / name
             plain = r"[\w-]+\.(txt|yml|json)|(client|config|counts)/[\w-]+\.(jsonl?|toml|yaml)"
@@ -146,7 +143,7 @@ class Surface:
             body = path.read_bytes()
             if name.startswith("client/"):
                 body = shift_client_events(body, self.clock.shift_ms)
-            return Answer(body=body, kind=TEXT)
+            return Answer(body=body)
         if row is None:
             return NOT_RECORDED
         kept = {k: v for k, v in row.items() if k not in ("sample_time", "collector_cpu_seconds")}
@@ -187,7 +184,7 @@ class ControlSurface(Surface):
     """Serves the data from engine, files and /proc, also while the processes don't respond."""
 
     def __init__(self, processes: list[Surface], recording: Recording, clock: Clock) -> None:
-        super().__init__("control", recording, clock)
+        super().__init__(CONTROL, recording, clock)
         self._processes = {process.name: process for process in processes}
 
     def own(self, path: str, query: str, moment: int) -> Answer:
@@ -198,7 +195,7 @@ class ControlSurface(Surface):
 
 
 class SimSurface(Surface):
-    """The simulator: /healthz and /status.
+    """The simulator, which serves /status.
 
     A CPU-starved simulator answers some requests late and others not at all. In such a period, a
     replayed request gets the result of the nearest recorded request. Waiting for the next recorded
@@ -223,8 +220,6 @@ class SimSurface(Surface):
 
     def own(self, path: str, query: str, moment: int) -> Answer:
         """Return the simulator's recorded response for a path at that moment."""
-        if path == "/healthz":
-            return json_answer({"status": "ok"})
         if path != "/status":
             return UNKNOWN_PATH
         row = self._event(moment).row
@@ -293,8 +288,7 @@ class NodeSurface(Surface):
         text = event.row["path"].read_bytes()
         if event.row["path"].suffix == ".gz":
             text = gzip.decompress(text)
-        kind = "text/plain; version=0.0.4; charset=utf-8"
-        return Answer(body=shift_metrics(text, self.clock.shift_ms), kind=kind)
+        return Answer(body=shift_metrics(text, self.clock.shift_ms))
 
     def _goroutines(self, moment: int) -> Answer:
         timeline = self.recording.health.get((self.name, "goroutines"))
@@ -323,7 +317,7 @@ class NodeSurface(Surface):
             name = "idle"
         if name not in names:
             return NOT_RECORDED
-        return Answer(body=(folder / f"{name}.pb.gz").read_bytes(), kind=BINARY)
+        return Answer(body=(folder / f"{name}.pb.gz").read_bytes())
 
     def _pprof(self, what: str, query: str, moment: int) -> Answer:
         if what == "goroutine" and not query:
@@ -344,11 +338,17 @@ class NodeSurface(Surface):
         if path.is_file():
             seconds = re.search(r"(?:^|&)seconds=(\d{1,3})(?:&|$)", query)
             delay = float(seconds[1]) if what == "profile" and seconds else 0.0
-            kind = TEXT if path.suffix == ".txt" else BINARY
-            return Answer(body=path.read_bytes(), kind=kind, delay_s=delay, long=True)
+            return Answer(body=path.read_bytes(), delay_s=delay, long=True)
         if error.is_file():
             return failure(error.read_text("utf-8", "replace")[:200])
         return NOT_RECORDED
+
+
+def surfaces_of(recording: Recording, clock: Clock) -> list[Surface]:
+    """Return the surfaces of all nodes, of the simulator, and of the control API."""
+    nodes = [NodeSurface(name, recording, clock) for name in recording.numbers]
+    processes = [*nodes, SimSurface(recording.sim_name, recording, clock)]
+    return [*processes, ControlSurface(processes, recording, clock)]
 
 
 def between(timeline: Timeline | None, moment: int) -> Row | None:

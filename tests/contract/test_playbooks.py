@@ -104,11 +104,3 @@ def test_the_loop_over_runs_does_not_nest_deeper_with_each_run(tmp_path: Path) -
     assert done.returncode == 0, done.stdout + done.stderr
     depths = (tmp_path / "depths").read_text().split()
     assert (len(depths), len(set(depths))) == (5, 2)
-
-
-def test_the_interpreter_of_a_script_may_lie_in_a_path_with_a_space() -> None:
-    """Ansible hands ``executable`` to a shell as it is."""
-    tasks = "".join(file.read_text() for file in ROOT.glob("roles/*/tasks/**/*.yml"))
-    interpreters = re.findall(r"executable: .*\{\{.*", tasks)
-    assert interpreters
-    assert [line for line in interpreters if "| quote" not in line] == []

@@ -15,10 +15,10 @@ from tools.lab import packing
 
 from wktriage.bundle import fingerprint, manifest
 from wktriage.bundle.bundle import Bundle
-from wktriage.core.errors import UsageError
+from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.paths import PROJECT
 from wktriage.incidents import library
-from wktriage.request.request import Request, RequestBuilder
+from wktriage.request.request import Request, RequestBuilder, StackHost
 from wktriage.stack.driver import Site
 from wktriage.stack.replay.driver import DRIVER
 
@@ -47,31 +47,18 @@ def replay(project: Path, monkeypatch: pytest.MonkeyPatch) -> Request:
     return DRIVER.check_request(RequestBuilder({"incident": "made-up"}, project, False))
 
 
-def test_nodes_are_spread_over_hosts_and_exported(
+def test_a_replay_on_another_machine_is_refused(tmp_path: Path) -> None:
+    asked = RequestBuilder({}, tmp_path, False, hosts=(StackHost("bench", "10.0.0.1", False),))
+    with pytest.raises(UsageError, match="-i replay"):
+        DRIVER.check_request(asked)
+
+
+def test_a_replay_that_was_not_created_cannot_start(
     project: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     request = replay(project, monkeypatch)
-    placed = DRIVER.place(request, Site(project, ("a", "b")))["hosts"]
-    assert [a.split("=")[1] for a in placed["a"][:-1]] == ["wk-node1", "wk-node3", "wk-sim"]
-    assert placed["b"] == ["--listen=wk-node2=127.0.0.1:26002", "--control=127.0.0.1:26101"]
-    ports = {
-        "a": {"wk-node1": 1, "wk-node3": 2, "wk-sim": 3, "control": 4},
-        "b": {"wk-node2": 5, "control": 6},
-    }
-    known = DRIVER.create(request, Site(project, ("a", "b"), held_ports=ports))
-    topology = json.loads((project / "topology.json").read_text())
-    assert (topology["driver"], topology["replay_of"]) == ("replay", "made-up")
-    node = topology["nodes"][1]
-    assert (node["name"], node["host"], node["api_url"]) == ("wk-node2", "b", "http://127.0.0.1:5")
-    assert node["handle"]["logs_url"] == "http://127.0.0.1:6/_replay/wk-node2/logs"
-    assert topology["sim"]["status_url"] == "http://127.0.0.1:3/status"
-    assert (known["hosts"], known["mode_measured"]) == (["a", "b"], "clean")
-
-
-def test_more_hosts_than_processes_is_fine(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    site, request = Site(project, ("a", "b", "c", "d")), replay(project, monkeypatch)
-    assert sorted(DRIVER.place(request, site)["hosts"]) == ["a", "b", "c"]
-    assert DRIVER.identify(request, site)["hosts"] == ["a", "b", "c"]
+    with pytest.raises(InfraError):
+        DRIVER.start(request)
 
 
 def inputs_of(name: str) -> dict[str, Any]:

@@ -80,7 +80,6 @@ def test_role_makes_a_bundle_of_hosts_of_which_one_fails_and_one_has_a_wrong_clo
         variables = {
             "evidence_request": request.as_dict(),
             "evidence_ready_timeout": 20,
-            "evidence_hide_proc": True,
         }
         ended = run(
             "ansible-playbook",

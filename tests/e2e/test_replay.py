@@ -14,7 +14,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from http.client import RemoteDisconnected
 from pathlib import Path
@@ -22,23 +22,22 @@ from typing import Any
 
 import pytest
 from tests.support.collectstack import spec_of, until
+from tests.support.hostprograms import zipapp
 
 from wkreplay.recording import RESET, Recording, classify_error
+from wkreplay.surfaces import Clock
 from wkreplay.times import parse_time, shift_metrics, shift_time
-from wktriage.core import zipapps
-from wktriage.run.record import process_start
+from wktriage.core.json_files import write_object
 
 ROOT = Path(__file__).parents[2]
 FULL = ROOT / "tests" / "fixtures" / "replay" / "full"
-PROGRAM = [sys.executable, str(zipapps.build("wkreplay"))]
-SERVE = ["serve", "--bundle", str(FULL), "--incident", "made-up"]
 NAMES = ("wk-node1", "wk-node2", "wk-node3", "wk-sim")
 ZERO = parse_time("2026-11-01T10:00:00Z")
 STEPPED = """\
 import os, sys
 from wkreplay import __main__, surfaces
 surfaces.Clock.moment = lambda _self: os.stat(__file__).st_mtime_ns
-sys.exit(__main__.main())
+__main__.main(*sys.argv[1:])
 """
 """A replay whose clock stands still at the time of its own file, which the test sets."""
 
@@ -70,14 +69,20 @@ def _set_clock(program: Path, second: float) -> None:
     os.utime(program, ns=(0, ZERO + int(second * 1e9)))
 
 
-def _run(*args: str, program: list[str] = PROGRAM) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([*program, *args], capture_output=True, text=True, timeout=120)
-
-
-def _command(*args: str, program: list[str] = PROGRAM) -> str:
-    done = _run(*args, program=program)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+@contextmanager
+def waiting_server(
+    pidfile: Path, bundle: Path = FULL, program: Path | None = None
+) -> Iterator[tuple[subprocess.Popen[bytes], dict[str, int]]]:
+    """Yield a replay that has not begun, with its ports. It must end when its pidfile is gone."""
+    command = [sys.executable, *([program] if program else ["-m", "wkreplay"])]
+    with subprocess.Popen([*command, bundle, "made-up", pidfile], stdout=subprocess.PIPE) as server:
+        assert server.stdout
+        try:
+            yield server, json.loads(server.stdout.readline())
+            pidfile.unlink(missing_ok=True)
+            assert server.wait(60) == 0
+        finally:
+            server.kill()
 
 
 Starter = Callable[..., Replay]
@@ -93,24 +98,12 @@ def start(tmp_path: Path) -> Iterator[Starter]:
             program.write_text(STEPPED)
             _set_clock(program, at)
             pidfile = tmp_path / "replay.pid"
-            begins = Recording(bundle).begin - ZERO
-            _command(
-                "serve",
-                "--pidfile",
-                str(pidfile),
-                "--bundle",
-                str(bundle),
-                "--incident",
-                "made-up",
-                *(f"--listen={name}=127.0.0.1:0" for name in NAMES),
-                "--control=127.0.0.1:0",
-                program=[sys.executable, str(program)] if stepped else PROGRAM,
-            )
-            begin_at = time.time() - at + begins / 1e9
-            _command("begin", "--pidfile", str(pidfile), "--start-at", repr(begin_at))
-            stack.callback(_command, "stop", "--pidfile", str(pidfile))
-            output = json.loads(pidfile.read_text())
-            return Replay(output["ports"], output["shift_ms"], pidfile)
+            waiting = waiting_server(pidfile, bundle, program if stepped else None)
+            server, ports = stack.enter_context(waiting)
+            recording = Recording(bundle)
+            start_at = time.time() - at + (recording.begin - ZERO) / 1e9
+            write_object(pidfile, {"pid": server.pid, "start_at": start_at})
+            return Replay(ports, Clock(recording, start_at).shift_ms, pidfile)
 
         yield begin
 
@@ -125,7 +118,7 @@ def test_failures_feel_as_they_did(start: Starter) -> None:
     assert classify_error(str(reset.value)) == RESET
     replay.go_to(26.2)
     _code, _body, headers = replay.get("wk-sim", "/status")
-    assert (headers["X-Replay-Of"], headers["X-Replay"]) == ("made-up", None)
+    assert headers["X-Replay-Of"] == "made-up"
     # Paused: the connection is taken, and nothing comes.
     for path in ("/healthz", "/metrics"):
         with pytest.raises(TimeoutError):
@@ -140,10 +133,9 @@ def test_failures_feel_as_they_did(start: Starter) -> None:
     # What engine and files know is there all the same.
     assert json.loads(replay.get("control", "/_replay/wk-node3/resource")[1])["state"] == "exited"
     assert replay.get("control", "/_replay/wk-node2/logs/app")[1].count(b"\n") == 1
-    # After the end the last state is served, and said to be that.
+    # After the end the last state is served.
     replay.go_to(30.2)
     _code, body, headers = replay.get("wk-sim", "/status")
-    assert headers["X-Replay"] == "recording ended"
     assert json.loads(body)["messages_sent"] == 70
 
 
@@ -167,65 +159,15 @@ def test_a_frozen_node_answers_once_it_is_free(start: Starter, tmp_path: Path) -
         assert answer.result()[0] == 200
 
 
-def test_what_cannot_be_served_is_refused_and_stop_stops_its_own_only(
-    start: Starter, tmp_path: Path
-) -> None:
-    replay = start(20)
-    for arguments, output in (
-        ([f"--listen=wk-sim=127.0.0.1:{replay.ports['wk-sim']}"], "cannot listen on 127.0.0.1"),
-        (["--listen=wk-sim=127.0.0.1:0", "--pidfile", str(replay.pidfile)], "running already"),
-        (["--listen=wk-node7=127.0.0.1:0"], "not recorded: wk-node7"),
-    ):
-        done = _run(*SERVE, *arguments)
-        assert done.returncode == 2
-        assert output in done.stderr
-    assert _command("stop", "--pidfile", str(replay.pidfile)) == "stopped\n"
-    assert not replay.pidfile.exists()
-    with pytest.raises(urllib.error.URLError, match="refused"):
-        replay.get("wk-sim", "/status")
-    with subprocess.Popen([sys.executable, "-c", "import time; time.sleep(60)"]) as sleeper:
-        unowned = tmp_path / "foreign.pid"
-        unowned.write_text(json.dumps({"pid": sleeper.pid}))
-        assert _command("stop", "--pidfile", str(unowned)) == "not running\n"
-        assert sleeper.poll() is None
-        sleeper.kill()
-
-
-def test_a_held_port_is_nobody_elses_and_mute_until_it_begins(tmp_path: Path) -> None:
-    """Two replays of one second: neither listens yet when the other looks for its ports."""
-    serve = [*SERVE, "--any-port"]
-    first, second = tmp_path / "first.pid", tmp_path / "second.pid"
-    listen = ["--listen=wk-sim=127.0.0.1:0", "--control=127.0.0.1:0"]
-    held = json.loads(_command(*serve, "--pidfile", str(first), *listen))["ports"]
-    try:
-        wanted = f"--listen=wk-sim=127.0.0.1:{held['wk-sim']}"
-        other = json.loads(_command(*serve, "--pidfile", str(second), wanted))["ports"]
-        assert other["wk-sim"] not in held.values()
-        replay = Replay(held, 0, first)
-        with pytest.raises(urllib.error.URLError, match="refused"):
-            replay.get("wk-sim", "/status")
-        with socket.socket() as stranger, pytest.raises(OSError, match="in use"):
-            stranger.bind(("127.0.0.1", held["wk-sim"]))
-        _command("begin", "--pidfile", str(first), "--start-at", repr(time.time()))
-        until(lambda: replay.listens("wk-sim"))
-        assert replay.get("wk-sim", "/status")[0] == 200
-    finally:
-        for pidfile in (first, second):
-            assert _command("stop", "--pidfile", str(pidfile)) == "stopped\n"
-    late = _run("begin", "--pidfile", str(first), "--start-at", "1.0")
-    assert late.returncode == 2
-    assert str(first) in late.stderr
-
-
-@pytest.mark.parametrize("held", [True, False])
-def test_a_replay_that_nobody_could_stop_any_more_ends(held: bool, tmp_path: Path) -> None:
+def test_a_waiting_replay_reserves_its_ports_until_another_replaces_it(tmp_path: Path) -> None:
     pidfile = tmp_path / "replay.pid"
-    serve = [*SERVE, "--pidfile", str(pidfile), "--listen=wk-sim=127.0.0.1:0"]
-    pid = json.loads(_command(*serve))["pid"]
-    if not held:
-        _command("begin", "--pidfile", str(pidfile), "--start-at", repr(time.time()))
-    pidfile.unlink()
-    until(lambda: process_start(pid) is None)
+    with waiting_server(pidfile) as (first, ports):
+        assert not Replay(ports, 0, pidfile).listens("wk-sim")
+        with socket.socket() as stranger, pytest.raises(OSError, match="in use"):
+            stranger.bind(("127.0.0.1", ports["wk-sim"]))
+        with waiting_server(pidfile) as (second, _):
+            assert first.wait(60) == 0
+            assert second.poll() is None
 
 
 # ------------------------------------------------------------------ recorded against replayed
@@ -248,12 +190,14 @@ def replayed(start: Starter, tmp_path: Path) -> tuple[Replay, Path]:
     # Just after each recorded sample: one that is late still gets the answer of the same second.
     spec["begin_at"] = ZERO / 1e9 + replay.shift_ms / 1e3 + 18.1
     (tmp_path / "spec.json").write_text(json.dumps(spec))
-    run = [sys.executable, str(zipapps.build("wkcollect"))]
+    run = [sys.executable, str(zipapp("wkcollect"))]
     subprocess.run([*run, "start", str(tmp_path / "spec.json")], check=True, timeout=20)
     try:
         until(lambda: json.loads((out / "state.json").read_text())["done"], 90)
     finally:
-        subprocess.run([*run, "stop", str(out)], check=False, timeout=30, capture_output=True)
+        subprocess.run(
+            [*run, "stop", str(out), "over"], check=False, timeout=30, capture_output=True
+        )
     return replay, out / "evidence"
 
 

@@ -61,14 +61,12 @@ class TestBuild:
     ) -> None:
         code = code_of(repository, "old", f"{PLAY}; env | grep WK_BUILD; pwd; touch here")
         (repository / "incident.txt").write_text("changed by hand")
-        build = builds.build(code, REPLAY)
-        message = dict(
-            line.split("=", 1) for line in build.output.decode().splitlines() if "WK_" in line
-        )
+        output = builds.build(code, REPLAY)
+        message = dict(line.split("=", 1) for line in output.decode().splitlines() if "WK_" in line)
         assert message["WK_BUILD_REF"] == "old"
         assert message["WK_BUILD_COMMIT"] == git(repository, "rev-parse", "old")
         assert message["WK_BUILD_IMAGE"] == code.image
-        assert build.output.decode().splitlines()[-1] == message["WK_BUILD_WORKTREE"]
+        assert output.decode().splitlines()[-1] == message["WK_BUILD_WORKTREE"]
         assert (Path(code.directory) / PLAYED).read_text() == "slow-disk"
         assert not Path(message["WK_BUILD_WORKTREE"]).exists()
         assert git(repository, "worktree", "list").count("\n") == 0
@@ -80,7 +78,7 @@ class TestBuild:
         first, second = (builds.build(code, REPLAY, output.append) for _ in range(2))
         assert len(output) == 2  # that it begins, and how long it took
         assert (tmp_path / "count").read_text() == "once\n"
-        assert first.output == second.output
+        assert first == second
 
     @pytest.mark.parametrize(
         ("command", "why"),
@@ -146,7 +144,7 @@ class TestBuild:
         )
         code = code_of(repository, "old", command)
         try:
-            shown = builds.build(code, REPLAY).output.decode()
+            shown = builds.build(code, REPLAY).decode()
         except BuildError as error:
             shown = f"{error} {error.output.decode()}"
         (file,) = Path(code.directory).parent.rglob("*.txt")
@@ -156,7 +154,7 @@ class TestBuild:
 
     def test_a_build_may_clear_its_directory(self, repository: Path) -> None:
         code = code_of(repository, "old", f'rm -f "$WK_BUILD_DIRECTORY"/*; {PLAY}')
-        assert [builds.build(code, REPLAY).output for _ in range(2)] == [b"built old\n"] * 2
+        assert [builds.build(code, REPLAY) for _ in range(2)] == [b"built old\n"] * 2
 
     def test_of_output_without_end_the_end_is_kept(self, repository: Path) -> None:
         with pytest.raises(BuildError, match="took longer") as raised:

@@ -19,7 +19,10 @@ from tests.support.stackfakes import docker as docker
 
 from wktriage.core import topology
 from wktriage.core.errors import UsageError
+from wktriage.core.git import git_state
 from wktriage.request.request import MEMPROFILERATE, Request, RequestBuilder, StackHost
+from wktriage.run import planning
+from wktriage.run.bench import Bench
 from wktriage.stack.compose.checkout import NODE_CONFIG_TARGET, numbers, read_services
 from wktriage.stack.compose.driver import DRIVER
 
@@ -98,9 +101,10 @@ def test_all_nodes_start_in_one_command_and_only_once(docker: FakeDocker, nodes:
     make_checkout(docker.checkout, nodes=nodes)
     ours = stack(docker)
     ours.create()
-    assert len(topology.load(ours.work / "topology.json").nodes) == nodes
+    members = [node.as_dict() for node in topology.load(ours.work / "topology.json").nodes]
+    assert len(members) == nodes
     for check_mode, changed in ((True, True), (False, True), (False, False), (True, False)):
-        assert wk_compose.started(ours.arguments(*ours.nodes), check_mode)["changed"] is changed
+        assert wk_members.start(members, 0, check_mode) is changed
     assert [len(c) - 1 for c in docker.commands if c[0] == "start"] == [nodes]
 
 
@@ -235,6 +239,22 @@ def test_the_users_image_is_rebuilt_if_it_is_older_than_the_code(
     now = datetime.now(timezone(timedelta(hours=8)))
     docker.image_created = (now + timedelta(hours=hours)).isoformat()
     assert stack(docker, stack_build=policy).create()["image_built"] is builds
+
+
+@pytest.mark.parametrize("is_current", [True, False])
+def test_an_existing_image_only_gets_the_checkouts_revision_if_it_is_up_to_date(
+    docker: FakeDocker, is_current: bool
+) -> None:
+    git(docker.checkout, "init")
+    commit(docker.checkout, "first", a_go="1")
+    state = git_state(docker.checkout)
+    docker.image_labels = {wk_compose.SOURCE_LABEL: str(state.mark) if is_current else "other"}
+    ours = stack(docker, stack_build="never")
+    run = planning.run_document(ours.request, purpose="target", boot_id="b") | ours.create()
+    assert (str(state.revision) in repr(run)) is is_current
+    values = {"wukongim_checkout": str(docker.checkout), "stack_build": "never"}
+    repeated = Bench("compose", True, docker.checkout.parent).predict(values, run)
+    assert repeated["git_revision"] == run["git_revision"]
 
 
 def test_a_compose_file_without_a_build_section_reports_no_build(docker: FakeDocker) -> None:

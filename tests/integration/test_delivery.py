@@ -23,7 +23,6 @@ from tests.support.races import overtake
 from wkcollect import collector as on_host
 from wkcollect import command, host_tasks
 from wkcollect.evidence import write_atomic
-from wkreplay.files import write_object
 from wktriage.bundle.bundle import Bundle
 from wktriage.case.registration import BundleRef
 from wktriage.core.errors import InfraError, UsageError
@@ -42,12 +41,12 @@ DAMAGE: dict[str, Callable[[Path], object]] = {
 # -- two writers -----------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize(
-    "write", [write_object, lambda file, what: write_atomic(str(file), json.dumps(what).encode())]
-)
 def test_two_writers_of_a_file_do_not_disturb_each_other(
-    write: Callable[[Path, Any], None], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    def write(file: Path, document: object) -> None:
+        write_atomic(str(file), json.dumps(document).encode())
+
     file, long = tmp_path / "state.json", {"a": "long" * 9}
     overtake(monkeypatch, os, "replace", lambda: write(file, long), lambda: write(file, {}))
     assert json.loads(file.read_text()) in (long, {})
@@ -94,7 +93,7 @@ def collected(tmp_path_factory: pytest.TempPathFactory) -> Path:
         run = Detached(stack)
         run("start", str(run.spec))
         until(lambda: run.poll()["window"]["start"])
-        run("stop", str(run.out), "--reason", CONTROLLER_GONE)
+        run("stop", str(run.out), CONTROLLER_GONE)
         until(lambda: not run.poll()["alive"])
     shutil.copy(run.program, run.out / host_tasks.PROGRAM)
     shutil.copy(run.spec, run.out)
@@ -170,7 +169,7 @@ DAMAGED = [
 ]
 
 
-@pytest.mark.usefixtures("unjudged")
+@pytest.mark.usefixtures("unanalyzed")
 @pytest.mark.parametrize(
     ("names", "damage"),
     [
@@ -182,7 +181,7 @@ DAMAGED = [
 )
 def test_no_damaged_file_keeps_evidence_from_the_bundle(run: Run, names: str, damage: str) -> None:
     if names == "evidence.tar.gz":
-        command.pack(str(run.out), str(run.out / names))
+        command.pack(str(run.out), str(run.out / names), BY_USER)
     for name in names.split():
         DAMAGE[damage](getattr(run.paths, name, run.out / name))
     run.fetch()
@@ -191,7 +190,7 @@ def test_no_damaged_file_keeps_evidence_from_the_bundle(run: Run, names: str, da
     assert list(run.host_dir.iterdir()) == []
 
 
-@pytest.mark.usefixtures("unjudged")
+@pytest.mark.usefixtures("unanalyzed")
 def test_this_machine_needs_no_bookkeeping_either(run: Run) -> None:
     record.note(run.paths, remote=[])
     for file in filter(Path.is_file, run.out.iterdir()):
@@ -229,7 +228,7 @@ def test_a_failed_fetch_is_reported_and_the_next_one_completes_the_bundle(run: R
     assert wktriage("runs", "fetch", "--runs-dir", run.paths.runs_dir)[0] == 0
 
 
-@pytest.mark.usefixtures("unjudged")
+@pytest.mark.usefixtures("unanalyzed")
 @pytest.mark.parametrize("damage", DAMAGE)
 def test_what_a_failed_removal_leaves_is_mentioned_and_replaces_nothing(
     run: Run, damage: str

@@ -18,6 +18,11 @@ from wktriage.request.request import Request
 from wktriage.stack.driver import Site
 
 
+def start_node(top: str, *, check_mode: bool) -> bool:
+    node = {"handle": {"kind": "process", "pid_file": f"{top}/wk-node1/pid"}}
+    return wk_members.start([node], 0, check_mode)
+
+
 def test_processes_are_made_started_and_removed(tmp_path: Path, request_here: Request) -> None:
     plan = DRIVER.place(request_here, Site(tmp_path))
     top, ours = plan["directory"], plan["processes"]["localhost"]
@@ -27,14 +32,14 @@ def test_processes_are_made_started_and_removed(tmp_path: Path, request_here: Re
     assert config.read_text() == "id = 1"
     for file in (config, config.with_name("process.json")):
         assert file.stat().st_mode & 0o077 == 0
-    assert wk_processes.start(top, ["wk-node1"], check_mode=True)
-    assert wk_processes.start(top, ["wk-node1"], check_mode=False)
-    assert not wk_processes.start(top, ["wk-node1"], check_mode=False)
+    assert start_node(top, check_mode=True)
+    assert start_node(top, check_mode=False)
+    assert not start_node(top, check_mode=False)
     # Created anew: what was left is stopped first.
     wk_processes.create(top, ours, {})
     Path(ours[0]["argv"][0]).write_text("#!/bin/sh\n# another\n")
     with pytest.raises(wk_processes.wk_supervisor.ProcessError, match="has changed since"):
-        wk_processes.start(top, ["wk-node1"], check_mode=False)
+        start_node(top, check_mode=False)
     assert DRIVER.remove("wktriage", tmp_path / "runs")
     assert not DRIVER.remove("wktriage", tmp_path / "runs")
     assert not (tmp_path / "runs").exists()
@@ -47,7 +52,7 @@ def test_a_stack_is_removed_while_the_keeper_of_its_lock_ends_it(
     """After Ctrl-C both happen at once: the keeper may come at any moment of the removal."""
     plan, runs = DRIVER.place(request_here, Site(tmp_path)), tmp_path / "runs"
     wk_processes.create(plan["directory"], plan["processes"]["localhost"], {})
-    wk_processes.start(plan["directory"], ["wk-node1"], check_mode=False)
+    start_node(plan["directory"], check_mode=False)
     monkeypatch.setattr(wk_lease, "SETTLE_SECONDS", 0.0)
 
     def keeper_comes_before(owner: object, name: str) -> None:

@@ -105,7 +105,7 @@ def test_every_run_of_an_experiment_on_old_data_begins_with_the_same(
     lab: Lab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     class Driver:
-        keeps_snapshots = applies_settings = runs_baselines = True
+        keeps_snapshots = runs_baselines = True
         replays = False
 
         def snapshot(self, request: Any, name: str) -> dict[str, Any]:

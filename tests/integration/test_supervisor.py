@@ -100,7 +100,7 @@ def test_one_that_ends_by_itself_is_started_again(top: Path) -> None:
     assert first is not None
     os.kill(first, signal.SIGKILL)
     until(lambda: process.pid() not in (None, first))
-    assert f"pid {first} ended with status -9" in do("logs", process).stdout
+    assert f"pid {first} ended with status -9" in Path(process.log_file).read_text()
     # A stop is no restart.
     do("stop", process)
     assert Path(process.path("restarts")).stat().st_size == 1

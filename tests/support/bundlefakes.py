@@ -145,7 +145,6 @@ def packed(tmp: Path, host: str, *, lead: bool, error: str | None = None, **memb
                 "status": "ok",
                 "duration_s": 1.0,
                 "files": ["cluster.jsonl"],
-                "missed_slots": 0,
                 "error": error,
             }
         ],

@@ -14,12 +14,11 @@ from typing import Any
 
 from tests.support import schemas
 from tests.support.bundlefakes import topology
-from tests.support.hostprograms import oldest_python
+from tests.support.hostprograms import oldest_python, zipapp
 from tests.support.standin import Simulator, StandIn, node_answers, serving
 
 from wkcollect import command
 from wkcollect.collector import Collector
-from wktriage.core import zipapps
 from wktriage.core.times import parse_time
 
 
@@ -44,8 +43,6 @@ def spec_of(
     for part in (*stack["nodes"], stack["sim"]):
         part["handle"] = handle(part["name"])
     return {
-        "schema_version": 1,
-        "run_id": "20260101T000000Z-custom-abcd",
         "lead": True,
         "out_dir": str(out),
         "host": "here",
@@ -85,7 +82,6 @@ class Stack:
         self.collector: Any = None
 
     def start(self) -> None:
-        schemas.validate("collector_spec", self.spec)
         self.evidence.mkdir(parents=True)
         self.collector = Collector(self.spec)
         self.thread = threading.Thread(target=self.collector.collect, daemon=True)
@@ -127,7 +123,7 @@ class Detached:
 
     def __init__(self, stack: Stack) -> None:
         self.out = stack.tmp / "out"
-        self.program = zipapps.build("wkcollect")
+        self.program = zipapp("wkcollect")
         self.spec = stack.tmp / "spec.json"
         self.spec.write_text(json.dumps(stack.spec))
 

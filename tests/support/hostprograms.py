@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 import functools
+import hashlib
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
+
+from wktriage.core import zipapps
+from wktriage.core.paths import private_temporary
 
 OLDEST = (3, 8)
 
@@ -25,3 +30,19 @@ def oldest_python() -> str:
             ):
                 return candidate
     return sys.executable
+
+
+def zipapp(program: str) -> Path:
+    """Return the path of the program's zipapp in a private directory of this user.
+
+    Its name contains the hash of its content, so that an outdated file is never used.
+    """
+    packed = zipapps.content(program)
+    folder = private_temporary()
+    path = folder / f"{program}-{hashlib.sha256(packed).hexdigest()[:16]}.pyz"
+    if not path.exists():
+        with tempfile.NamedTemporaryFile(dir=folder, delete=False) as out:
+            out.write(packed)
+        Path(out.name).chmod(0o644)
+        Path(out.name).replace(path)
+    return path

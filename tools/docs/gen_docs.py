@@ -26,7 +26,6 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.scaling.document import GrowthEntry
 from wktriage.incidents import labels, library
 from wktriage.request import knobs, scenarios, workload
-from wktriage.run import collector
 
 ROOT = Path(__file__).resolve().parents[2]
 SAMPLE = re.compile(r"(<!-- sample: (.+) -->\n)(?:.*\n)*?(<!-- end of sample -->)")
@@ -302,7 +301,6 @@ def schema_files() -> dict[Path, str]:
         "counts_row": (counts.FunctionCounts, "A row of counts/nodeN.jsonl, after the first"),
         "growth_finding": (GrowthEntry, "One of the findings of scale --json"),
         "collectors": (collected.Report, "collectors.json of a collector"),
-        "collector_spec": (collector.Spec, "spec.json of a collector"),
         "client_plan": (client_events.ClientPlan, client_events.PLAN),
         "client_event": (client_events.Event, f"A row of {client_events.HISTORY}"),
         "fault_event": (client_events.FaultEvent, f"A row of {client_events.FAULTS}"),

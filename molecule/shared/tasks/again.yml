@@ -5,6 +5,7 @@
     name: wukongim.triage.stack
   vars:
     stack_state: started
+    stack_work_dir: "{{ runs_dir }}/{{ wk_request.bundle_id }}"
     stack_request: "{{ wk_request }}"
 
 - name: Start the load again

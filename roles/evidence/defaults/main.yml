@@ -9,8 +9,6 @@ evidence_docker_socket: /var/run/docker.sock
 evidence_python: >-
   {{ 'python3' if (ansible_python_interpreter | default('auto')) is match('auto')
   else ansible_python_interpreter }}
-# Treat /proc and cgroups as absent. Linux-specific measurements are then reported as unknown.
-evidence_hide_proc: false
 # The time that one task takes on all hosts, in seconds. It is used to schedule a common start time for all
 # collectors. With 0, each collector starts immediately.
 evidence_round_seconds: "{{ wk_round_seconds | default(0) }}"

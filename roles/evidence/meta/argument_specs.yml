@@ -37,10 +37,6 @@ argument_specs:
         type: path
         default: "/var/run/docker.sock"
         description: The container engine's socket on the hosts.
-      evidence_hide_proc:
-        type: bool
-        default: false
-        description: Treat /proc and cgroups as absent.
   main:
     short_description: Follow the collectors until they are done, and create the bundle
     description:

@@ -16,5 +16,4 @@
       interval: "{{ evidence_interval }}"
       series_interval: "{{ evidence_series_interval }}"
       docker_socket: "{{ evidence_docker_socket }}"
-      hide_proc: "{{ evidence_hide_proc }}"
       begin_at: "{{ evidence_begin_at }}"

@@ -45,18 +45,6 @@ argument_specs:
         type: str
         default: ""
         description: Your own template for the simulator, in place of C(templates/DRIVER/dev-sim.yaml.j2).
-      stack_replay_dir:
-        type: path
-        default: "{{ stack_request.host_dir }}/.replay/{{ stack_request.project }}"
-        description: The directory on each host for the recording and the replay server.
-      stack_replay_address:
-        type: str
-        default: 127.0.0.1
-        description: The address on which the replay servers listen.
-      stack_replay_python:
-        type: str
-        default: "{{ ansible_python_interpreter | default('python3') }}"
-        description: The Python interpreter (3.8 or newer) that runs the replay servers.
   describe:
     short_description: Show the version of WuKongIM and its features, without building or starting it
     options:

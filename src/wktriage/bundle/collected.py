@@ -42,7 +42,6 @@ class Tally(TypedDict):
     status: Status
     duration_s: Amount | None
     files: list[str]
-    missed_slots: Count | None
     error: str | None
 
 

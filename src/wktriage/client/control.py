@@ -14,6 +14,7 @@ from pathlib import Path
 
 import msgspec
 
+from wkhost.wk_supervisor import is_locked
 from wktriage.bundle import client_events as events
 from wktriage.core.declarations import Declared
 from wktriage.core.json_files import write_object
@@ -89,14 +90,7 @@ class ClientProcess:
 
     def is_running(self) -> bool:
         """Return whether the client's process exists."""
-        try:
-            with self.log.open("rb") as log:
-                fcntl.flock(log, fcntl.LOCK_SH | fcntl.LOCK_NB)
-        except FileNotFoundError:
-            return False
-        except BlockingIOError:
-            return True
-        return False
+        return is_locked(str(self.log))
 
     def observed_until(self) -> float | None:
         """Return when the client stopped waiting for a recovery (epoch seconds), or None."""

@@ -16,7 +16,7 @@ from wktriage.core import json_files
 from wktriage.core.declarations import Declared, convert, shown
 from wktriage.core.errors import InfraError
 
-Verb = Literal["pause", "unpause", "kill", "stop", "start", "restart", "logs"]
+Verb = Literal["pause", "unpause", "kill", "stop", "start", "restart"]
 Verbs = dict[str, list[str]]
 Name = Annotated[str, Meta(pattern=r"^[A-Za-z0-9][A-Za-z0-9._-]*$")]
 Url = Annotated[str, Meta(pattern="^http://")]
@@ -138,5 +138,4 @@ def load(path: Path) -> Topology:
 
 def container_verbs(container_id: str) -> Verbs:
     """Return the commands that control a container, as argument lists for the node's host."""
-    verbs = {verb: ["docker", verb, container_id] for verb in get_args(Verb)}
-    return {**verbs, "logs": ["docker", "logs", "--timestamps", container_id]}
+    return {verb: ["docker", verb, container_id] for verb in get_args(Verb)}

@@ -2,15 +2,10 @@
 
 from __future__ import annotations
 
-import hashlib
 import zipfile
 from io import BytesIO
 from pathlib import Path
 
-from wktriage.core import private_files
-from wktriage.core.paths import private_temporary
-
-PROGRAMS = ("wkcollect", "wkload", "wkreplay")
 _MAIN = "import sys\n\nfrom {0}.__main__ import main\n\nsys.exit(main())\n"
 
 
@@ -25,15 +20,3 @@ def content(program: str) -> bytes:
             # ZipInfo without a modification time keeps the bytes reproducible.
             archive.writestr(zipfile.ZipInfo(name), files[name], zipfile.ZIP_DEFLATED)
     return packed.getvalue()
-
-
-def build(program: str) -> Path:
-    """Return the path of the program's zipapp in a private directory of this user.
-
-    Its name contains the hash of its content, so that an outdated file is never used.
-    """
-    packed = content(program)
-    path = private_temporary() / f"{program}-{hashlib.sha256(packed).hexdigest()[:16]}.pyz"
-    if not path.exists():
-        private_files.write(path, packed, mode=0o644, synced=False)
-    return path

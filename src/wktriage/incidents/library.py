@@ -256,7 +256,7 @@ def _default(root: Path, asked: Mapping[str, Any]) -> str:
 def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
     """Find the incident for a request, and check the request with :func:`check_request`.
 
-    ``project`` is the project directory. Adds ``archive``, ``bundle_dir`` (the unpacked recording)
+    ``project`` is the project directory. Adds ``bundle_dir`` (the unpacked recording)
     and ``baseline_dir`` (the unpacked baseline, None if the incident has none). Raises UsageError
     for a run that was interrupted, since its replay would be healthy or never begin.
     """
@@ -271,8 +271,7 @@ def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
         )
     request = check_request(incident, recorded(bundle_dir), asked)
     baseline = incident.baseline and str(unpacked(find_incident(root, incident.baseline), cache))
-    files = {"archive": str(incident.archive), "bundle_dir": str(bundle_dir)}
-    return {**request, **files, "baseline_dir": baseline}
+    return {**request, "bundle_dir": str(bundle_dir), "baseline_dir": baseline}
 
 
 def recording_for(project: Path, original: Bundle, inputs: Mapping[str, Any]) -> Incident:

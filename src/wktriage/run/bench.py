@@ -25,6 +25,7 @@ from wktriage.request.request import SIMULATOR_RATE, Request, StackHost, new_bun
 from wktriage.request.workload import KEYS
 from wktriage.run import planning
 from wktriage.stack import builds, drivers
+from wktriage.stack.driver import NOT_APPLICABLE
 
 CONNECT_RATE, START_AT_ONCE = "connect_rate", "start_at_once"
 _INCIDENTAL = frozenset({"bundle_id", "runs_dir", "host_dir", "fail_on", "keep_stack", codes.CODE})
@@ -96,7 +97,7 @@ class Bench:
         can't do the run.
         """
         values = {**self.stack, **request_of(inputs), "duration": duration}
-        if drivers.named(self.driver).applies_settings:
+        if not drivers.named(self.driver).replays:
             recorded = fingerprint_of(original)["inputs"].get("node_env")
             settings = node_settings.for_run(recorded, values.pop("node_env", {}), self.node_env)
             values |= {"node_env": settings} if settings else {}
@@ -125,11 +126,12 @@ class Bench:
         predicted = fingerprint.inputs_of(RunRecord.from_document(document), request.driver, hosts)
         for name in ("image", "git_revision", "git_diff_sha256", "node_config_sha256"):
             predicted[name] = control.get(name)
-        if drivers.named(self.driver).applies_settings:
+        if not drivers.named(self.driver).replays:
             predicted["memprofilerate"] = request.memprofilerate
+        old_image = request.stack_build == "never" and predicted["git_revision"] == NOT_APPLICABLE
         if request.code is not None:
             predicted |= request.code.inputs()
-        elif request.checkout is not None:
+        elif request.checkout is not None and not old_image:
             state = git_state(Path(request.checkout))
             predicted |= {"git_revision": state.revision, "git_diff_sha256": state.diff_sha256}
         return predicted
@@ -157,8 +159,8 @@ class Bench:
         code = self.revision(ref, counters=counters)
         if code.is_release:  # role stack downloads it
             return f"{Path(code.directory).name}.txt", f"{code.name} needs no build.\n".encode()
-        build = builds.build(code, drivers.named(self.driver), self.say)
-        return f"build-{build.code.commit[:12]}.txt", build.output
+        output = builds.build(code, drivers.named(self.driver), self.say)
+        return f"build-{code.commit[:12]}.txt", output
 
 
 def window_of(bundle: Bundle) -> int:

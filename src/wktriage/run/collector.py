@@ -11,18 +11,15 @@ import shlex
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Annotated, Any, Literal, NotRequired, TypedDict
-
-from msgspec import Meta
+from typing import Any
 
 from wkcollect import host_tasks
 from wktriage.bundle.clocks import ClockReading, correction
 from wktriage.bundle.host_evidence import LIMITS
-from wktriage.core.declarations import Amount, Positive, Timestamp, checked
-from wktriage.core.errors import InfraError
+from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.json_files import parse_object
 from wktriage.core.times import iso, utc_now
-from wktriage.core.topology import Topology, Url
+from wktriage.core.topology import Topology
 from wktriage.core.versions import PRESENCE_RECOVERY
 from wktriage.request.request import Request
 from wktriage.run.planning import ready_timeout
@@ -51,57 +48,6 @@ GOOD_SECONDS = 0.05
 """Sufficient accuracy of a host's clock offset in seconds, given one sample per second."""
 
 
-class WindowSpec(TypedDict):
-    """The window to measure. With at_once it opens when the load runs, else when it has counted.
-
-    With held_up_to, the window has a fault. It then lasts at least its seconds, and continues until
-    the controller ends it or until it has this length.
-    """
-
-    seconds: Positive
-    at_once: NotRequired[bool]
-    held_up_to: NotRequired[Amount]
-
-
-class Spec(TypedDict):
-    """What the collector of one host is asked to do. Times are in seconds.
-
-    status_url is null where other clients than the simulator load the cluster. This host's clock is
-    clock_ahead_s ahead of the controller's, by which all hosts take their first sample at begin_at.
-    With own_stack, a process that keeps exiting before the load runs ends the collection.
-    The window waits until all users of the nodes at presence_urls have a presence route.
-    """
-
-    schema_version: Literal[1]
-    run_id: Annotated[str, Meta(min_length=1)]
-    out_dir: Annotated[str, Meta(pattern="^/")]
-    host: str
-    lead: bool
-    nodes: list[Any]
-    sim: dict[str, Any] | None
-    status_url: Url | None
-    workers: NotRequired[list[Any]]
-    window: WindowSpec
-    project: NotRequired[str | None]
-    stack_started_at: NotRequired[Timestamp | None]
-    interval: NotRequired[Annotated[float, Meta(ge=0.1)]]
-    series_interval: NotRequired[Annotated[float, Meta(ge=1)]]
-    slow_interval: NotRequired[Positive]
-    idle_seconds: NotRequired[Amount]
-    quiet_window: NotRequired[bool]
-    own_stack: NotRequired[bool]
-    presence_urls: NotRequired[list[Url]]
-    ready_timeout: NotRequired[Amount]
-    settle: NotRequired[Amount]
-    profile: NotRequired[Literal["after", "during", "none"]]
-    profile_seconds: NotRequired[Amount]
-    docker_socket: NotRequired[str]
-    disk_paths: NotRequired[list[str]]
-    hide_proc: NotRequired[bool]
-    clock_ahead_s: NotRequired[float]
-    begin_at: NotRequired[float | None]
-
-
 def directory(request: Request, host: str) -> str:
     """Return the collector's directory on a host. Inventory hosts may share a machine."""
     return directory_in(request.host_dir, request.bundle_id, host)
@@ -119,11 +65,18 @@ def spec(
     host: str,
     clock: ClockReading | None,
     settings: Mapping[str, Any],
-) -> Spec:
+) -> dict[str, Any]:
     """Return the collector's specification (spec.json) for a host.
 
     ``settings`` has the user's settings from role evidence, and ``begin_at``, the controller's time
     (epoch seconds) at which all hosts take their first sample. Raises UsageError for invalid ones.
+
+    All durations in the result are in seconds. These keys control the measurement window:
+
+    - ``window.at_once`` opens it when the load runs, instead of when its counters first change.
+    - ``window.held_up_to`` keeps it open for a fault until the controller ends it, up to this time.
+    - ``presence_urls`` delays it until all users of these nodes have a presence route.
+    - ``own_stack`` ends the collection if a process keeps exiting before the load runs.
     """
     lead, begin_at = topology.lead == host, settings.get("begin_at")
     # wkbench measures by its own clock, so its window can't wait.
@@ -133,9 +86,12 @@ def spec(
     held_up_to = 0
     if request.verification and request.fault and not topology.replay_of:
         held_up_to = request.verification.longest_window(len(topology.nodes))
-    document = {
-        "schema_version": 1,
-        "run_id": request.bundle_id,
+    interval, series_interval = float(settings["interval"]), float(settings["series_interval"])
+    if not (interval >= 0.1 and series_interval >= 1):
+        raise UsageError(
+            "evidence_interval must be at least 0.1 s, and evidence_series_interval at least 1 s."
+        )
+    return {
         "out_dir": directory(request, host),
         "host": host,
         "lead": lead,
@@ -152,8 +108,8 @@ def spec(
             "at_once": drivers.named(request.driver).opens_window_at_once(request),
             **({"held_up_to": held_up_to} if held_up_to else {}),
         },
-        "interval": float(settings["interval"]),
-        "series_interval": float(settings["series_interval"]),
+        "interval": interval,
+        "series_interval": series_interval,
         "ready_timeout": float(settings["ready_timeout"] or ready_timeout(request)),
         "settle": SETTLE_SECONDS,
         "profile": request.profile,
@@ -164,11 +120,9 @@ def spec(
         "presence_urls": [node.api_url for node in topology.nodes if may_wait],
         "docker_socket": settings["docker_socket"],
         "disk_paths": [topology.data_root] if topology.data_root else [],
-        "hide_proc": bool(settings["hide_proc"]),
         "clock_ahead_s": correction(clock),
         "begin_at": float(begin_at) if begin_at else None,
     }
-    return checked(document, Spec, "the settings of the collector")
 
 
 def deadline_seconds(document: Mapping[str, Any]) -> float:

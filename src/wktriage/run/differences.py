@@ -76,7 +76,7 @@ def lines(differences: Differences) -> list[str]:
         shown += ["", changes.heading(differences.changes)]
         shown += aligned(changes.cells(differences.changes), right=(1, 2))
     shown += [f"not compared: {reason}" for reason in differences.refused]
-    return ["", *shown, "", *differences.remarks][1:]
+    return [*shown, "", *differences.remarks]
 
 
 def _verdicts(old: Verdict, new: Verdict) -> Iterator[Difference]:

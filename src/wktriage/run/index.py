@@ -82,7 +82,7 @@ def plan_prune(runs_dir: Path, cases_dir: Path, keep: int) -> Prune:
     staying = [row.id for row in rows[:keep]] + [row.id for row in rows if row.id in needed]
     while staying:
         reference = read_object(runs_dir / staying.pop() / "references" / "baseline.json") or {}
-        baseline = reference.get("bundle") or reference.get("bundle_id")
+        baseline = reference.get("bundle_id")
         if isinstance(baseline, str) and baseline not in needed:
             needed[baseline] = "it is the baseline of a run that is kept"
             staying.append(baseline)

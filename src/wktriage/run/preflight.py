@@ -114,10 +114,6 @@ def run(request: Request, answers: Mapping[str, Mapping[str, Any]], driver: Driv
             findings.add(host, InfraError(probe_error(answer)))
     driver.preflight(request, probes, findings)
     for host, probe in probes.items():
-        version = str(probe["python"])
-        if tuple(int(part) for part in re.findall(r"\d+", version)[:2]) < (3, 8):
-            too_old = f"Python {version} is too old for the collector: install 3.8 or newer"
-            findings.add(host, InfraError(too_old))
         if not driver.attached:
             check_disks(host, probe["disks"], findings)
     check_runs_dir(Path(request.runs_dir), findings)

@@ -195,12 +195,6 @@ def note_settling(paths: RunPaths, seconds: float, unsettled: str | None) -> Non
     note(paths, settling_seconds=seconds, **({"unsettled": unsettled} if unsettled else {}))
 
 
-def failure(paths: RunPaths) -> str | None:
-    """Return what failed in a run and on which hosts, or None."""
-    failed = facts(paths).failed
-    return failed.message if failed else None
-
-
 def why_unfinished(paths: RunPaths) -> str | None:
     """Return the recorded reason why a run ended early, or None."""
     run = facts(paths)

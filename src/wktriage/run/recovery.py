@@ -101,7 +101,7 @@ def left_on_hosts(paths: RunPaths) -> list[dict[str, Any]]:
 
     Another machine counts until it has answered that it has nothing.
     """
-    remote, left = remote_hosts(paths), []
+    remote, left = record.facts(paths).remote, []
     for host, directory in _directories(paths).items():
         fetched = paths.archive(host).exists()
         if host in remote:
@@ -115,7 +115,7 @@ def left_on_hosts(paths: RunPaths) -> list[dict[str, Any]]:
 
 def _pack_here(paths: RunPaths, reason: str | None) -> None:
     """Stop the collectors on this machine that no playbook has asked, and pack their evidence."""
-    remote = remote_hosts(paths)
+    remote = record.facts(paths).remote
     for left in left_on_hosts(paths):
         if (host := left["host"]) not in remote:
             private_files.directory(paths.packed)
@@ -188,7 +188,7 @@ def finalise_all(
         runs = [
             paths
             for paths in record.interrupted(runs_dir)
-            if not (remote := remote_hosts(paths)) or set(remote) & set(asked)
+            if not (remote := record.facts(paths).remote) or set(remote) & set(asked)
         ]
         late = [paths for paths in record.waiting(runs_dir) if not paths.pending_file.exists()]
         completed = [paths.bundle for paths in late if _complete(paths)]
@@ -258,7 +258,7 @@ def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
     ``interrupted``, so that its stack is still there.
     """
     places = [(p, [x["host"] for x in left_on_hosts(p)]) for p in record.waiting(runs_dir)]
-    places += [(paths, remote_hosts(paths)) for paths in record.interrupted(runs_dir)]
+    places += [(paths, record.facts(paths).remote) for paths in record.interrupted(runs_dir)]
     runs = []
     for paths, names in places:
         if set(names) & set(hosts) and paths.topology_file.exists():
@@ -273,11 +273,6 @@ def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
                 }
             )
     return runs
-
-
-def remote_hosts(paths: RunPaths) -> list[str]:
-    """Return the hosts of an unfinished run that are other machines."""
-    return record.facts(paths).remote
 
 
 def command_line(paths: RunPaths) -> list[str]:
@@ -305,7 +300,7 @@ def watch(paths: RunPaths, pid: int) -> None:
     hung_at: float | None = None
     while paths.pending_file.exists():
         if start is None or process_start(pid) != start:
-            if remote_hosts(paths):
+            if record.facts(paths).remote:
                 with (paths.work / "finish.log").open("wb") as log:
                     fetch_and_finish(paths, log)
             else:

@@ -77,7 +77,6 @@ SETTINGS = {
     "interval": 3,
     "series_interval": 10,
     "ready_timeout": 1,
-    "hide_proc": False,
     "docker_socket": "/var/run/docker.sock",
 }
 """Settings of the collector. Samples are less frequent than in a triage."""
@@ -266,10 +265,8 @@ class Watch:
 
     def __init__(self, request: Request, ring_bytes: int, an_hour: int) -> None:
         self._request, self._an_hour = request, an_hour
-        driver, work = (
-            drivers.named(request.driver),
-            directory(RunPaths.from_request(request).work.parent),
-        )
+        driver = drivers.named(request.driver)
+        work = directory(RunPaths.from_request(request).work.parent)
         for left in work.glob("watch-*"):  # left by a killed process
             if record.process_start(int(left.name.split("-")[1])) is None:
                 shutil.rmtree(left, ignore_errors=True)
@@ -547,12 +544,11 @@ class Watch:
             out, clock = collector.directory(request, host), self._run.clock
             since = clock.wall() - request.duration
             Path(out, "evidence").mkdir(parents=True)
-            logged = {"run_id": request.bundle_id, "stack_started_at": iso(since - MINUTE)}
-            cut = Collector({**self._spec, **logged, "out_dir": out})
+            cut = Collector({**self._spec, "stack_started_at": iso(since - MINUTE), "out_dir": out})
             cut.run.follow(self._run)
             cut.conclude(trouble, lambda: clock.mono(self._ring.bring(since, cut.run.evidence)))
             directory(paths.packed)
-            command.pack(out, str(paths.archive(host)))
+            command.pack(out, str(paths.archive(host)), trouble)
             # In another process, since this one would keep the memory that the diagnosis needs.
             finish = recovery.command_line(paths)
             done = subprocess.run(

@@ -13,7 +13,6 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -45,14 +44,6 @@ class BuildError(UsageError):
         self.output = output
 
 
-@dataclass(frozen=True)
-class Build:
-    """A finished build; ``output`` is the end of the command's output, without secrets."""
-
-    code: Code
-    output: bytes
-
-
 def there(code: Code, driver: Driver) -> bool:
     """Return whether the ref is built already."""
     return Path(code.directory).is_dir() and driver.unbuilt(code) is None
@@ -63,8 +54,8 @@ def build(
     driver: Driver,
     say: Callable[[str], None] = lambda _: None,
     seconds: float = TIMEOUT_SECONDS,
-) -> Build:
-    """Build the ref, unless it is built already.
+) -> bytes:
+    """Build the ref, unless it is built already. Return the end of the redacted output.
 
     The command is run by ``sh -c`` in the worktree, for at most ``seconds``. Its environment has
     ``WK_BUILD_REF``, ``WK_BUILD_COMMIT``, ``WK_BUILD_WORKTREE``, ``WK_BUILD_IMAGE`` and
@@ -73,7 +64,7 @@ def build(
     """
     final = Path(code.directory)
     if there(code, driver):
-        return Build(code, private_files.read(final / OUTPUT, KEPT_BYTES) or b"")
+        return private_files.read(final / OUTPUT, KEPT_BYTES) or b""
     say(f"building {code.name}")
     private_files.directory(final.parent)
     # Renamed once it is complete, so that nobody uses an unfinished build.
@@ -107,7 +98,7 @@ def build(
         with contextlib.suppress(OSError):  # another process has built it meanwhile
             fresh.rename(final)
     say(f"built in {time.monotonic() - start:.0f} s")
-    return Build(code, output)
+    return output
 
 
 def _run(code: Code, worktree: Path, directory: Path, seconds: float) -> tuple[str | None, bytes]:

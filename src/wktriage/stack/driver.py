@@ -19,6 +19,8 @@ from wktriage.request.code import Code
 from wktriage.request.request import MAX_PORT, Request, RequestBuilder
 from wktriage.stack.reports import HostReport
 
+NOT_APPLICABLE = "not_applicable"
+"""The revision of an existing binary or image, which only its checksum identifies."""
 UNDECLARED = (
     "not declared as a benchmark host in the inventory. To allow wktriage to run load and delete "
     "data on this host, set wk_benchmark_host: true"
@@ -30,8 +32,8 @@ class Site:
     """Where the stack of a run is, and what is known about its hosts.
 
     ``work_dir`` is the run's work directory on the controller, ``hosts`` are inventory names,
-    ``sim_env`` has the simulator's variables, and ``address`` is where processes listen.
-    ``held_ports`` has the ports that processes on each host already listen on, by process name.
+    and ``sim_env`` has the simulator's variables.
+
     ``reports`` has what modules returned on each host, and ``templates`` the texts of the user's
     own templates for the Compose override and the preset. ``sources`` names the templates of a
     ``node`` and of the ``sim``, so that a verdict can say which file to correct.
@@ -40,8 +42,6 @@ class Site:
     work_dir: Path
     hosts: tuple[str, ...] = ("localhost",)
     sim_env: Mapping[str, str] = field(default_factory=dict)
-    address: str = "127.0.0.1"
-    held_ports: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
     reports: Mapping[str, HostReport] = field(default_factory=dict)
     templates: tuple[str, ...] = ()
     sources: Mapping[str, str] = field(default_factory=dict)
@@ -66,11 +66,10 @@ class Site:
 
 @dataclass
 class Findings:
-    """Results of the preflight checks: errors stop the run, warnings and notes are shown."""
+    """Results of the preflight checks: errors stop the run, and warnings are shown."""
 
     errors: list[TriageError] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)
     _of_hosts: dict[tuple[type, str], list[str]] = field(default_factory=dict)
 
     def add(self, host: str, found: TriageError | str) -> None:
@@ -151,13 +150,10 @@ class Driver(ABC):
     """Whether the cluster runs already. Then it can be watched, and full disks are no error."""
 
     replays = False
-    """Whether it serves recordings, which every answer must say."""
+    """Whether it serves recordings, so that no setting reaches a server."""
 
     runs_baselines = True
     """Whether a missing baseline can be run. A replay uses the recorded one, if any."""
-
-    applies_settings = True
-    """Whether ``node_env`` reaches a server. A replay only compares it with its recording."""
 
     remembers: tuple[str, ...] = ()
     """The variables to save for later runs. If there are any, the inventory is also saved."""
@@ -186,6 +182,10 @@ class Driver(ABC):
 
         Data is kept. Takes no request, since the run may have been killed.
         """
+
+    def start(self, request: Request) -> bool:
+        """Start a stack that has no tasks on hosts; return whether anything was started."""
+        return False
 
     def describe_code(self, request: Request) -> str | None:
         """Say which code the nodes will run; None if this driver starts none."""

@@ -55,11 +55,10 @@ class Container(Declared, frozen=True):
 
 
 class DockerProbe(Declared, frozen=True):
-    """What wk_host_probe found out about Docker. ``stale`` means that our project exists."""
+    """What wk_host_probe found out about Docker."""
 
     problem: str | None = None
     image_missing: bool = False
-    stale: bool = False
     running: tuple[Container, ...] = ()
 
 
@@ -80,6 +79,7 @@ class HostReport(Declared, frozen=True):
     python: str = ""
     image_id: str | None = None
     image_built: bool = False
+    image_was_outdated: bool = False
     containers: tuple[Container, ...] = ()
     known_programs: dict[str, Binary | None] = msgspec.field(default_factory=dict)
     compose_config: str = ""

@@ -16,6 +16,7 @@ from tests.support.collectstack import Stack, seconds_between, until
 from tests.support.standin import serving
 
 from wkcollect import limits, profiles
+from wkcollect.kernel import Proc
 from wkcollect.window import RELEASE
 from wktriage.bundle import collected, layout
 
@@ -210,8 +211,12 @@ def test_answers_that_are_no_json_or_huge_are_errors_not_crashes(stack: Stack) -
     assert collected.check_rows(stack.evidence / "status.jsonl") is None
 
 
-def test_without_proc_and_engine_usage_is_unknown_not_zero(stack: Stack) -> None:
-    stack.spec["hide_proc"] = True
+def test_without_proc_and_engine_usage_is_unknown_not_zero(
+    stack: Stack, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    proc = Proc()
+    proc.root = proc.cgroups = None
+    monkeypatch.setattr("wkcollect.run.Proc", lambda: proc)
     stack.spec["nodes"][0]["handle"] = {"kind": "container", "id": "x", "name": "x"}
     assert stack.run()["valid"] is True
     unknown = ("cpu_total_ticks", "mem_total_bytes", "psi_cpu_some_avg10", "cpu_seconds_by_name")

@@ -32,20 +32,18 @@ def test_detached_run_from_start_to_pack(stack: Stack) -> None:
     run.program.unlink()
     run.program = shared
     again = run("start", str(run.spec), check=False)
-    assert (again.returncode, "stop it first" in again.stderr) == (2, True)
-    assert run("pack", str(run.out), str(stack.tmp / "e.tar"), check=False).returncode == 3
+    assert (again.returncode, "stop it first" in again.stderr) == (1, True)
     # Until the load runs, the collector waits, however busy this machine is.
     stack.sim.run()
     state = until(lambda: (s := run.poll())["done"] and s)
     assert (state["window"]["valid"], state["users_connected"]) == (True, 4)
     assert "Traceback" not in (run.out / "collector.log").read_text()
     archive = stack.tmp / "e.tar"
-    packed = run("pack", str(run.out), str(archive))
-    assert packed["done"] is True
+    packed = run("pack", str(run.out), str(archive), "over")
     assert packed["sha256"] == hashlib.sha256(archive.read_bytes()).hexdigest()
     # Packed again, it would be another file, and a part that was fetched would be lost.
-    assert run("pack", str(run.out), str(archive)) == packed
-    assert run("stop", str(run.out))["alive"] is False
+    assert run("pack", str(run.out), str(archive), "over") == packed
+    assert run("stop", str(run.out), "over")["alive"] is False
 
 
 def test_killed_collector_leaves_a_window_that_says_so(stack: Stack) -> None:
@@ -54,7 +52,7 @@ def test_killed_collector_leaves_a_window_that_says_so(stack: Stack) -> None:
     until(lambda: run.poll()["window"]["cadence"]["taken"] > 3)
     os.kill(pid, signal.SIGKILL)
     until(lambda: not run.poll()["alive"])
-    assert run("pack", str(run.out), str(stack.tmp / "e.tar"))["done"] is False
+    run("pack", str(run.out), str(stack.tmp / "e.tar"), "over")
     window = json.loads((stack.evidence / "window.json").read_text())
     schemas.validate("window", window)
     assert (window["valid"], window["start"] is None) == (False, False)
@@ -69,10 +67,10 @@ def test_a_run_that_goes_on_can_be_ended(stack: Stack, command: str) -> None:
     if command == "pack":
         # That it still runs does not depend on this file.
         (run.out / "pid").write_text("")
-        packed = run("pack", str(run.out), str(stack.tmp / "e.tar"), "--stop", "enough")
-        assert packed["done"] is True
+        run("pack", str(run.out), str(stack.tmp / "e.tar"), "enough")
+        assert run.poll()["done"] is True
     else:
-        run("stop", str(run.out), "--reason", "enough")
+        run("stop", str(run.out), "enough")
     window = until(lambda: (s := run.poll())["done"] and s["window"])
     assert (window["interrupted"], window["valid"]) == ("enough", False)
 
@@ -97,8 +95,8 @@ def test_a_full_disk_neither_keeps_a_run_going_nor_loses_what_it_has(stack: Stac
             return asked > asked_at.setdefault(size, asked) + 3
 
         until(stands_still)
-        packed = run("pack", str(run.out), str(run.out / "e.tar"), "--stop", "enough")
-        assert packed["done"] is True
+        run("pack", str(run.out), str(run.out / "e.tar"), "enough")
+        assert run.poll()["done"] is True
         assert not run.poll()["alive"]
         window = json.loads((stack.evidence / "window.json").read_text())
         assert window["valid"] is False
@@ -123,5 +121,5 @@ def test_a_collector_whose_directory_is_gone_ends_and_leaves_none(stack: Stack) 
 def test_commands_on_an_empty_directory_say_what_is_missing(stack: Stack) -> None:
     run, out = Detached(stack), str(stack.tmp / "out")
     for command in (["pack", out, "e.tar"], ["stop", out]):
-        done = run(*command, check=False)
-        assert (done.returncode, out in done.stderr) == (2, True)
+        done = run(*command, "over", check=False)
+        assert (done.returncode, out in done.stderr) == (1, True)

@@ -9,7 +9,7 @@ import time
 import pytest
 from tests.support.standin import dripping, serving
 
-from wkcollect.clock import Cadence, first_slot
+from wkcollect.clock import first_slot, slots
 from wkcollect.http import RequestError, get
 
 
@@ -48,20 +48,18 @@ def test_a_stream_that_has_enough_is_asked_to_end_and_arrives_whole() -> None:
         assert get(url, "/trace", 30, enough=5) == (200, b"events and tables")
 
 
-def test_cadence_skips_late_slots_and_counts_them() -> None:
+def test_slots_that_have_passed_are_skipped() -> None:
     over = threading.Event()
-    cadence = Cadence(time.monotonic(), 0.05, over)
+    start = time.monotonic()
     taken = []
-    for slot in cadence.slots():
+    for slot in slots(start, 0.05, over):
         taken.append(slot)
         if len(taken) == 2:
             time.sleep(0.12)
         if len(taken) == 4:
             over.set()
-            missed = cadence.missed
-    assert missed >= 2
-    assert taken[-1].number == 3 + missed
-    assert taken[-1].due == pytest.approx(cadence.start + taken[-1].number * 0.05)
+    assert taken[2].number - taken[1].number >= 3
+    assert taken[-1].due == pytest.approx(start + taken[-1].number * 0.05)
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,6 @@ from tests.support.libraryfakes import FIXTURES, incident
 from tests.support.libraryfakes import project as project
 from tools.lab import packing
 
-from wkreplay.__main__ import main
 from wktriage.bundle import manifest
 from wktriage.core.errors import UsageError
 from wktriage.importers.archive import unpack_bundle
@@ -93,13 +92,6 @@ def test_plain_recording_needs_its_whole_window(tmp_path: Path) -> None:
     held = library.recorded(FIXTURES / "plain")
     with pytest.raises(UsageError, match="only at the start and the end of its window of 8 s"):
         library.check_request(incident(tmp_path), held, {"duration": 5})
-
-
-def test_host_program_and_controller_agree_on_the_archive(project: Path) -> None:
-    archive = project / "incidents" / "made-up.tar.xz"
-    assert main(["unpack", str(archive), str(project / "b")]) == 0
-    assert (project / "b" / "status.jsonl").is_file()
-    assert main(["unpack", str(archive), str(project / "b")]) == 2
 
 
 def test_full_recording_says_what_it_holds() -> None:

@@ -44,6 +44,7 @@ from wktriage.stack.compose.checkout import (
     variable_of,
 )
 from wktriage.stack.driver import (
+    NOT_APPLICABLE,
     UNDECLARED,
     Driver,
     Findings,
@@ -142,7 +143,7 @@ class ComposeDriver(Driver):
     def preflight(
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
     ) -> None:
-        """Check checkout, data root, engine, image, stale stack and ports."""
+        """Check checkout, data root, engine, image and ports."""
         if request.checkout is None:
             findings.errors.append(UsageError(NO_CHECKOUT))
         for host, probe in probes.items():
@@ -153,9 +154,6 @@ class ComposeDriver(Driver):
                 findings.add(host, InfraError(engine.problem))
             if engine.image_missing:
                 _missing_image(request, host, findings)
-            if engine.stale:
-                stale = f"a stack of an earlier run still exists ({request.project})"
-                findings.notes.append(f"{stale}: it will be replaced")
             _check_ports(probe["taken"], engine, request.project, findings)
 
     def inspection(self, request: Request, host: str) -> dict[str, Any] | None:
@@ -197,10 +195,8 @@ class ComposeDriver(Driver):
         detected = _detect_in_image(request, site)
         support.check_data(detected, site.reports)
         checkout, services = Path(str(request.checkout)), _services(request)
-        top, remote = (
-            _directory(request.host_dir, request.project),
-            Project.from_request(request).remote,
-        )
+        top = _directory(request.host_dir, request.project)
+        remote = Project.from_request(request).remote
         copies = [{"src": str(checkout / COMPOSE_FILE), "dest": str(top / COMPOSE_FILE)}]
         nodes = []
         for name, config in _configs(request).items():
@@ -220,14 +216,13 @@ class ComposeDriver(Driver):
                 }
             )
         settings = sim_settings(services, checkout)
-        build = _build_policy(request)
-        source = None if build == "never" else git_state(checkout).mark
+        source = None if request.code else git_state(checkout).mark
         return {
             "directory": str(top),
             "compose_file": str((top if remote else checkout) / COMPOSE_FILE),
             "copies": copies if remote else [],
             "image": _image(request),
-            "build": build,
+            "build": _build_policy(request),
             "source": source or "",
             "source_changed_at": changed_at(checkout) if source else 0,
             "query": versions.QUERY,
@@ -251,7 +246,7 @@ class ComposeDriver(Driver):
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the facts of the stack, given the host's report of the image."""
-        source, configs = git_state(Path(str(request.checkout))), _configs(request)
+        configs = _configs(request)
         settings = {name: config.settings for name, config in configs.items()}
         complete = all(config.path for config in configs.values())
         report = site.reports[site.hosts[0]]
@@ -262,9 +257,7 @@ class ComposeDriver(Driver):
             "image": _image(request),
             "image_digest": report.image_id,
             "image_built": report.image_built,
-            "git_revision": source.revision,
-            "git_diff_sha256": source.diff_sha256,
-            **(request.code.inputs() if request.code else {}),
+            **_revision(request, report),
             "node_env": dict(request.node_env),
             "memprofilerate": request.memprofilerate,
             "node_config_sha256": site.config_sha256(settings) if complete else None,
@@ -352,6 +345,17 @@ def _build_policy(request: Request) -> str:
     return request.stack_build
 
 
+def _revision(request: Request, report: HostReport) -> Mapping[str, str | None]:
+    """Return the facts that identify the source code of the image."""
+    if request.code:
+        return request.code.inputs()
+    if request.stack_build == "never" and report.image_was_outdated:
+        # The image is not a build of the checkout, whose state is also dropped from git.txt.
+        return {"git_revision": NOT_APPLICABLE, "git_diff_sha256": NOT_APPLICABLE, "git": None}
+    source = git_state(Path(str(request.checkout)))
+    return {"git_revision": source.revision, "git_diff_sha256": source.diff_sha256}
+
+
 def _detect_in_image(request: Request, site: Site) -> Detected:
     """Return what the host has reported of the binaries so far."""
     report = site.reports.get(site.hosts[0], HostReport())
@@ -415,8 +419,6 @@ def _missing_image(request: Request, host: str, findings: Findings) -> None:
         findings.errors.append(UsageError(f"{missing} and stack_build=never: {remedy}"))
     elif not _services(request)[own.nodes[0]].get("build"):
         findings.errors.append(UsageError(f"{missing} and the compose file can't build it"))
-    else:
-        findings.notes.append(f"{missing}: it will be built")
 
 
 def _check_ports(

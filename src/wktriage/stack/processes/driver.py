@@ -24,6 +24,7 @@ from wktriage.request.load import check_split
 from wktriage.request.request import Request, RequestBuilder
 from wktriage.stack import data_root, support
 from wktriage.stack.driver import (
+    NOT_APPLICABLE,
     UNDECLARED,
     Driver,
     Findings,
@@ -41,7 +42,6 @@ PROJECT = "wktriage"
 """The same name as for the compose driver, so that the lock keeps both from running at once."""
 
 STOP_SECONDS = 10  # same as for containers
-NOT_APPLICABLE = "not_applicable"
 
 
 class Layout(Declared, frozen=True):
@@ -225,10 +225,8 @@ class ProcessesDriver(Driver):
         top = _directory(request.host_dir, request.project)
         processes: dict[str, list[dict[str, Any]]] = {host: [] for host in own.hosts}
         copies: dict[str, list[dict[str, str]]] = {}
-        by_host, detected = (
-            _programs(request, site),
-            _detect(request, _main_programs(request, site)),
-        )
+        by_host = _programs(request, site)
+        detected = _detect(request, _main_programs(request, site))
         support.check_data(detected, site.reports)
         generator = detected.generator or versions.WKBENCH
         for place in own.running(request):

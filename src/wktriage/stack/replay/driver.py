@@ -1,18 +1,23 @@
-"""The replay driver: serves a recorded incident again."""
+"""The replay driver: serves a recorded incident again, on the controller.
+
+Its own part of a request has ``bundle_dir`` and ``baseline_dir``, which are the unpacked recordings
+of the incident and of its baseline.
+"""
 
 from __future__ import annotations
 
 import subprocess
 import sys
+import time
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from wkreplay.surfaces import CONTROL
 from wktriage.bundle.bundle import Bundle
-from wktriage.core import zipapps
-from wktriage.core.declarations import Declared, convert
-from wktriage.core.errors import UsageError
-from wktriage.core.json_files import read_object
+from wktriage.core import private_files
+from wktriage.core.errors import InfraError, UsageError
+from wktriage.core.json_files import parse_object, read_object, write_object
 from wktriage.core.paths import PROJECT
 from wktriage.core.topology import Handle, Node, Sim
 from wktriage.incidents import library
@@ -25,23 +30,8 @@ from wktriage.stack.driver import Driver, Site, write_topology
 STACK_NAME = "wktriage-replay"
 """A separate name, so that a replay and a real cluster don't wait for each other's lock."""
 
-STOP_SECONDS = 30
-PREFERRED_NODE_PORT, PREFERRED_SIM_PORT, PREFERRED_CONTROL_PORT = 26001, 29091, 26100
 PLAYED = "incident"
 """The file of a build that has the id of the incident to replay."""
-
-
-class RecordingFiles(Declared, frozen=True):
-    """The driver's own part of a request: where the recording is on the controller."""
-
-    archive: str
-    bundle_dir: str
-    baseline_dir: str | None
-
-    @classmethod
-    def from_request(cls, request: Request) -> RecordingFiles:
-        """Return the paths of the recording, as stored in a checked request."""
-        return convert(request.own, cls, "wk_request")
 
 
 class ReplayDriver(Driver):
@@ -50,10 +40,14 @@ class ReplayDriver(Driver):
     name = "replay"
     replays = True
     runs_baselines = False
-    applies_settings = False
 
     def check_request(self, asked: RequestBuilder) -> Request:
         """Return the recording's request. Raises UsageError if it doesn't match this request."""
+        if asked.needs_stack and any(host.in_play and not host.local for host in asked.hosts):
+            raise UsageError(
+                "A replay runs on this machine. Use -i replay, or an inventory whose host has "
+                "ansible_connection: local."
+            )
         as_typed = {"scenario", "mode", "incident", *verification.OPTIONS}
         wishes = {k: v for k, v in asked.values.items() if k in as_typed}
         wishes |= asked.workload() | {"counters": asked.boolean("counters")}
@@ -77,7 +71,7 @@ class ReplayDriver(Driver):
             # The recorded steps chose the rate.
             wishes.pop("rate", None)
         recorded = library.replay_request(PROJECT, wishes)
-        own = {name: recorded.pop(name) for name in ("archive", "bundle_dir", "baseline_dir")}
+        own = {name: recorded.pop(name) for name in ("bundle_dir", "baseline_dir")}
         return Request(
             **recorded,
             driver=self.name,
@@ -88,47 +82,23 @@ class ReplayDriver(Driver):
         )
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the facts of the recorded stack, and the hosts of the replay."""
+        """Return the facts of the recorded stack, and the host of the replay."""
         recording = _recording(request)
         return {
             **recording.stack,
             "driver": self.name,
             "project": request.project,
-            "hosts": sorted(site.hosts[: len(recording.node_ids) or 1]),
+            "hosts": [site.hosts[0]],
             "mode_measured": recording.mode,
             **({} if request.code is None else request.code.inputs()),
         }
 
-    def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for the driver's task file.
-
-        ``program`` is the server, ``archive`` the recording, and ``hosts`` has the server's
-        arguments on each host, with preferred ports. Nodes are spread over the hosts; the simulator
-        is on the first. "control" serves what Docker and files provide on a real stack.
-        """
-        recording = _recording(request)
-        listen: dict[str, list[str]] = {}
-        for index, node in enumerate(recording.node_ids):
-            place = f"{node}={site.address}:{PREFERRED_NODE_PORT + index}"
-            listen.setdefault(site.hosts[index % len(site.hosts)], []).append(f"--listen={place}")
-        simulator = f"--listen={recording.sim}={site.address}:{PREFERRED_SIM_PORT}"
-        listen.setdefault(site.hosts[0], []).append(simulator)
-        # Several inventory hosts may be one machine, so each prefers another port.
-        for index, arguments in enumerate(listen.values()):
-            arguments.append(f"--control={site.address}:{PREFERRED_CONTROL_PORT + index}")
-        program = str(zipapps.build("wkreplay"))
-        return {
-            "program": program,
-            "archive": RecordingFiles.from_request(request).archive,
-            "hosts": listen,
-        }
-
     def create(self, request: Request, site: Site) -> dict[str, Any]:
-        """Write the topology of the replay servers, which are listening by now."""
+        """Launch the replay server, which waits for :meth:`start`, and write its topology."""
         recording, nodes, sim = _recording(request), [], None
+        host, ports = site.hosts[0], _launch_server(request)
         for name, number in (*recording.node_ids.items(), (recording.sim, None)):
-            host, ports = next(item for item in site.held_ports.items() if name in item[1])
-            base = f"http://{site.address}:{ports['control']}/_replay/{name}"
+            base = f"http://127.0.0.1:{ports[CONTROL]}/_replay/{name}"
             handle = Handle(
                 kind="http",
                 resource_url=f"{base}/resource",
@@ -138,7 +108,7 @@ class ReplayDriver(Driver):
                 bundle_url=f"{base}/bundle/",
             )
             process: dict[str, Any] = {"name": name, "host": host, "handle": handle}
-            url = f"http://{site.address}:{ports[name]}"
+            url = f"http://127.0.0.1:{ports[name]}"
             if number is None:
                 sim = Sim(status_url=f"{url}/status", **process)
             else:
@@ -146,31 +116,34 @@ class ReplayDriver(Driver):
         write_topology(request, site, nodes, sim, None)
         return self.identify(request, site)
 
+    def start(self, request: Request) -> bool:
+        """Start the replay's clock. Raises InfraError if the stack was not created."""
+        pidfile = _pidfile(Path(request.runs_dir), request.project)
+        state = read_object(pidfile)
+        if state is None:
+            raise InfraError("There is no replay server to start. Create the stack first.")
+        write_object(pidfile, {"start_at": time.time(), **state})
+        return "start_at" not in state
+
     def remove(self, project: str, runs_dir: Path) -> bool:
-        """Stop the replay servers on this machine. The task file stops those on other hosts."""
-        folder = runs_dir / ".replay" / project
-        if not folder.is_dir():
-            return False
-        remove = [sys.executable, str(zipapps.build("wkreplay")), "remove", "--dir", str(folder)]
-        done = subprocess.run(
-            remove, capture_output=True, text=True, check=False, timeout=STOP_SECONDS
-        )
-        return "removed" in done.stdout
+        """Remove the pidfile, which makes the replay server exit."""
+        pidfile = _pidfile(runs_dir, project)
+        existed = pidfile.exists()
+        pidfile.unlink(missing_ok=True)
+        return existed
 
     def opens_window_at_once(self, request: Request) -> bool:
         """Return whether the recorded window began right after the warm-up; a replay must agree."""
-        window = (
-            read_object(Path(RecordingFiles.from_request(request).bundle_dir, "window.json")) or {}
-        )
+        window = read_object(Path(request.own["bundle_dir"], "window.json")) or {}
         return window.get("opened_at_once") is True
 
     def recording(self, request: Request) -> Path | None:
         """Return the unpacked incident."""
-        return Path(RecordingFiles.from_request(request).bundle_dir)
+        return Path(request.own["bundle_dir"])
 
     def own_baseline(self, request: Request) -> Path | None:
         """Return the recorded baseline, whatever its age."""
-        baseline = RecordingFiles.from_request(request).baseline_dir
+        baseline = request.own["baseline_dir"]
         return None if baseline is None else Path(baseline)
 
     def unbuilt(self, code: Code) -> str | None:
@@ -189,8 +162,33 @@ class ReplayDriver(Driver):
         return {"incident": library.recording_for(PROJECT, original, inputs).bundle}
 
 
+def _pidfile(runs_dir: Path, project: str) -> Path:
+    return runs_dir / ".replay" / f"{project}.pid"
+
+
+def _launch_server(request: Request) -> dict[str, int]:
+    """Run wkreplay in the background, and return its ports by process name. Raises InfraError."""
+    pidfile = _pidfile(Path(request.runs_dir), request.project)
+    private_files.directory(pidfile.parent)
+    arguments = [request.own["bundle_dir"], str(request.incident), pidfile]
+    server = subprocess.Popen(
+        # Without -P, Python would import from the current directory, which may be a stranger's.
+        [sys.executable, "-P", "-m", "wkreplay", *arguments],
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        start_new_session=True,
+        text=True,
+    )
+    line = "no output"
+    for line in server.stdout or ():
+        if ports := parse_object(line):
+            return ports
+    raise InfraError(f"The replay server did not start: {line.strip()}")
+
+
 def _recording(request: Request) -> library.Recorded:
-    return library.recorded(Path(RecordingFiles.from_request(request).bundle_dir))
+    return library.recorded(Path(request.own["bundle_dir"]))
 
 
 def _played(code: Code) -> str | None:
