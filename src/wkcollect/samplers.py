@@ -11,15 +11,13 @@ from typing import Any
 from wkcollect import limits
 from wkcollect.clock import Slot
 from wkcollect.containers import ContainerUsage, Events
-from wkcollect.evidence import compact_json
-from wkcollect.http import RequestError, get, get_object, parse_json
+from wkcollect.http import RequestError, get, get_object
 from wkcollect.run import Row, Run, Target
 from wkcollect.usage import HostUsage, ProcessUsage, sample_served
 
 _CONNECTIONS = re.compile(
     rb"\nwukongim_gateway_connections_active.* (\d+(?:\.\d+)?(?:e\+\d\d)?)(?=\n)"
 )
-_GOROUTINE_KEYS = ("boot_id", "process_started_at", "process_total")
 
 
 def start(run: Run) -> None:
@@ -30,20 +28,14 @@ def start(run: Run) -> None:
         run.evidence.tally("status").settle("not_applicable")
     run.sample("host", run.interval, 0.05, HostUsage(run).take)
     slow = run.spec.get("slow_interval", limits.SLOW_INTERVAL)
-    timeout = limits.SLOW_PROBE_TIMEOUT
     series = float(run.spec.get("series_interval", 10))
     for index, node in enumerate(run.nodes):
         share = index / len(run.nodes)
         turn = slow * share
-        healthz = run, node, "healthz", "/healthz", limits.HEALTHZ_TIMEOUT
+        healthz = run, node, "healthz", limits.HEALTHZ_TIMEOUT
         run.sample("health", run.interval, 0.1 + 0.1 * share, sample_health, *healthz)
-        for probe, path, offset in (
-            ("readyz", "/readyz", turn + 0.4),
-            ("goroutines", "/debug/goroutines/summary", turn + 1.4),
-        ):
-            run.sample(
-                "health", slow, offset, _costly, sample_health, run, node, probe, path, timeout
-            )
+        readyz = run, node, "readyz", limits.SLOW_PROBE_TIMEOUT
+        run.sample("health", slow, turn + 0.4, _costly, sample_health, *readyz)
         run.sample("cluster", slow, turn + 2.4, sample_cluster, run, node)
         # Scrape all nodes at the same time, so that their message counters can be compared.
         run.sample("metrics-series", series, 3.45, _costly, sample_metrics, run, node)
@@ -121,24 +113,18 @@ def _scrape_step(run: Run, node: Target, number: int) -> None:
     run.evidence.store("metrics-series", name, lambda: gzip.compress(scrape(run, node), 1))
 
 
-def sample_health(
-    run: Run, node: Target, probe: str, path: str, timeout: float, _slot: Slot
-) -> None:
+def sample_health(run: Run, node: Target, probe: str, timeout: float, _slot: Slot) -> None:
     """Sample one probe of one node."""
     began = time.monotonic()
     row: dict[str, Any] = {"sample_time": run.clock.iso(began), "node": node["name"]}
     row.update(probe=probe, ok=False, http_status=None, error=None, body=None)
     try:
-        code, body = get(node["api_url"], path, timeout)
+        code, body = get(node["api_url"], f"/{probe}", timeout)
         row["http_status"] = code
-        if probe == "goroutines" and code == 200:
-            # These keys show restarts and growth.
-            summary = parse_json(body)
-            body = compact_json({k: summary.get(k) for k in _GOROUTINE_KEYS}).encode()
         row["body"] = body.decode("utf-8", "replace")[: limits.MAX_BODY_FIELD]
         row["ok"] = code == 200
         row["error"] = None if code == 200 else f"HTTP {code}"
-    except (RequestError, ValueError, AttributeError) as failure:
+    except RequestError as failure:
         row["error"] = str(failure)
     row["took_ms"] = round((time.monotonic() - began) * 1000, 1)
     if probe == "healthz":

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import bisect
-import contextlib
 import gzip
 import json
 import re
@@ -255,7 +254,9 @@ class NodeSurface(Surface):
                 return json_answer(event.row["cluster"])
             return self._failure(event)
         if path == "/debug/goroutines/summary":
-            return self._goroutines(moment)
+            summary = read_object(self._profile("goroutine-summary.json"))
+            shifted = self._shifted(summary, "process_started_at", "generated_at")
+            return json_answer(shifted) if summary else NOT_RECORDED
         if path.startswith("/debug/pprof/"):
             return self._pprof(path[len("/debug/pprof/") :], query, moment)
         return UNKNOWN_PATH
@@ -289,20 +290,6 @@ class NodeSurface(Surface):
         if event.row["path"].suffix == ".gz":
             text = gzip.decompress(text)
         return Answer(body=shift_metrics(text, self.clock.shift_ms))
-
-    def _goroutines(self, moment: int) -> Answer:
-        timeline = self.recording.health.get((self.name, "goroutines"))
-        event = timeline.at_or_first(moment) if timeline else None
-        summary: Any = None
-        # The last summary, from after the window, is in a file of its own.
-        if moment > self.recording.window[1]:
-            summary = read_object(self._profile("goroutine-summary.json"))
-        if not summary and event:
-            with contextlib.suppress(ValueError, TypeError):
-                summary = json.loads(event.row.get("body") or "")
-        if isinstance(summary, dict) and summary:
-            return json_answer(self._shifted(summary, "process_started_at", "generated_at"))
-        return self._failure(event)
 
     def _profile(self, name: str) -> Any:
         return self.recording.root / "pprof" / f"node{self.recording.numbers[self.name]}-{name}"
