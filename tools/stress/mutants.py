@@ -42,15 +42,23 @@ def changed_line(mutant: str) -> str:
     return " ".join(line[1:].strip() for line in diff if line.startswith("+"))
 
 
+def run(wanted: list[str]) -> dict[str, str]:
+    """Test the mutants that match these patterns, and return mutmut's result for each name."""
+    subprocess.run([MUTMUT, "run", "--max-children", "1", *wanted], check=True)
+    listed = subprocess.check_output([MUTMUT, "results", "--all", "true"], text=True)
+    rows = (line.strip().partition(": ") for line in listed.splitlines())
+    return {mutant: result for mutant, _, result in rows if matches(mutant, wanted)}
+
+
 def main() -> int:
     """Run the mutants and print what needs attention; return 1 if anything does."""
     plan = read_mapping(Path(__file__).with_suffix(".yml"))
     hard_stops = patterns(plan["hard_stops"])
     wanted = [*hard_stops, *patterns(plan["others"])]
-    subprocess.run([MUTMUT, "run", "--max-children", "1", *wanted], check=True)
-    listed = subprocess.check_output([MUTMUT, "results", "--all", "true"], text=True)
-    rows = (line.strip().partition(": ") for line in listed.splitlines())
-    results = {mutant: result for mutant, _, result in rows if matches(mutant, wanted)}
+    results = run(wanted)
+    # A timeout counts as noticed, but a busy machine can also cause one, so it must happen twice.
+    if timed_out := [mutant for mutant, result in results.items() if result == "timeout"]:
+        results |= run(timed_out)
     survivors = {m: changed_line(m) for m, result in results.items() if result not in NOTICED}
     explained = {line for group in plan["survivors"] for line in group["lines"]}
     problems = [f"no such function: {p}" for p in wanted if not any(fnmatch(m, p) for m in results)]

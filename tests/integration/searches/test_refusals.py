@@ -14,6 +14,7 @@ from tests.support.verdictfakes import verdict_with
 from wktriage.case.document import Subject
 from wktriage.case.eligibility import eligible
 from wktriage.case.store import Case
+from wktriage.core.categories import MEANINGS
 from wktriage.core.git import GitState
 from wktriage.core.paths import PROJECT
 from wktriage.diagnosis.text import POSSIBLE, confidence_word
@@ -149,6 +150,7 @@ def test_one_bundle_never_allows_a_code_change(
     case.write_evidence("verdict.json", json.dumps(verdict_with(**verdict)).encode())
     condition = eligible(case, {})[0]
     assert (condition.met, component in condition.text) == (named, named)
+    assert (MEANINGS[category] in condition.text) is not named
 
 
 def test_the_regression_test_is_one_of_the_code_that_the_verdict_names() -> None:

@@ -365,6 +365,12 @@ def test_a_build_with_coverage_counters_is_only_compared_with_its_like() -> None
     assert incompatibilities(counting, counting) == {}
 
 
+def test_a_run_with_the_verifying_client_is_only_compared_with_another_such_run() -> None:
+    verified = {"inputs": {**INPUTS, "verification": {"verifying_client": True}}}
+    assert incompatibilities({"inputs": INPUTS}, verified)["verification"]
+    assert incompatibilities(verified, verified) == {}
+
+
 @pytest.mark.parametrize("level", ["code", "stage"])
 def test_code_may_be_changed_on_a_full_host_only_if_a_line_is_the_cause(
     lab: Lab, level: str
