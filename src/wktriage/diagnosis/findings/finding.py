@@ -18,7 +18,10 @@ WAITS: tuple[Kind, ...] = ("lock", "sleep", "full_channel", "system_call", "stuc
 LEAKS: tuple[Kind, ...] = ("heap_leak", "goroutine_leak")
 GARBAGE: tuple[Kind, ...] = ("allocated_bytes", "allocations")
 
-MeterKind = Literal["statements", "allocated_bytes", "cpu", "waiting", "calls", "commits", "heap"]
+WindowMeterKind = Literal["allocated_bytes", "cpu", "heap", "waiting", "calls", "commits"]
+"""The kinds of cost that are measured during a window."""
+
+MeterKind = Literal["statements", WindowMeterKind]
 
 MIN_CAUSE_SHARE = 0.3
 """The minimum share of the latency or of a node's CPU time at which one line can be the cause. In a

@@ -15,7 +15,7 @@ from wktriage.bundle import profiles
 from wktriage.bundle.bundle import Bundle
 from wktriage.core.model import Citation
 from wktriage.diagnosis.findings.evidence import CostKind, call_sites, usage
-from wktriage.diagnosis.findings.finding import Fact, Finding, MeterKind, PowerLaw
+from wktriage.diagnosis.findings.finding import Fact, Finding, PowerLaw, WindowMeterKind
 from wktriage.diagnosis.scaling.fit import EXCESS_EXPONENT, Runs, finding
 from wktriage.diagnosis.scaling.statements import Statements
 from wktriage.diagnosis.signals.metrics import RPC, Metrics, P
@@ -25,7 +25,7 @@ from wktriage.request.dimensions import HEARTBEAT_SECONDS, Dimension
 
 COMMITS = P + "storage_commit_batch_duration_seconds"
 
-UNITS: Mapping[MeterKind, str] = {
+UNITS: Mapping[WindowMeterKind, str] = {
     "allocated_bytes": "bytes per second",
     "cpu": "samples of 10 ms per second",
     "heap": "bytes",
@@ -79,7 +79,7 @@ class CostGrows(Fact, frozen=True):
     points: list[tuple[int, float]]
 
 
-def measure(kind: MeterKind, bundle: Bundle, blame: Blame) -> MeasuredCost | None:
+def measure(kind: WindowMeterKind, bundle: Bundle, blame: Blame) -> MeasuredCost | None:
     """Return one kind of cost in its unit (see ``UNITS``), or None if a node lacks the evidence."""
     match kind:
         case "calls":
@@ -152,7 +152,7 @@ def _counted(
     return measured
 
 
-def expected_exponent(kind: MeterKind, runs: Runs) -> int:
+def expected_exponent(kind: WindowMeterKind, runs: Runs) -> int:
     """Return the exponent with which a kind of cost may normally grow with the cluster's size.
 
     For heap, CPU and allocations, it depends on what grows. For RPCs, commits and waits it is 0.
@@ -162,7 +162,9 @@ def expected_exponent(kind: MeterKind, runs: Runs) -> int:
     return runs.dimension.steady if kind in ("cpu", "allocated_bytes") else 0
 
 
-def findings(kind: MeterKind, runs: Runs, statements: Statements | None) -> list[Finding] | None:
+def findings(
+    kind: WindowMeterKind, runs: Runs, statements: Statements | None
+) -> list[Finding] | None:
     """Return the costs of one kind that grow faster than they should; None if a run lacks them.
 
     A cost is ignored if it is too small to fit, or if it is less than half as high in the short
@@ -177,7 +179,7 @@ def findings(kind: MeterKind, runs: Runs, statements: Statements | None) -> list
 
 
 def _growing(
-    kind: MeterKind, runs: Runs, measured: list[MeasuredCost], statements: Statements | None
+    kind: WindowMeterKind, runs: Runs, measured: list[MeasuredCost], statements: Statements | None
 ) -> Iterator[Finding]:
     by_size, expected = measured[: len(runs.sizes)], expected_exponent(kind, runs)
     largest = by_size[-1]
