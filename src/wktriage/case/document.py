@@ -77,7 +77,11 @@ class WaitChange(msgspec.Struct, frozen=True):
 
 
 class Suspect(msgspec.Struct, frozen=True):
-    """A wait that grew in ``seen_in`` of all ``pairs``. If ``confirmed``, that is beyond chance."""
+    """A wait that is suspected of causing a rise in latency.
+
+    ``pairs`` is the number of pairs of runs, and ``seen_in`` counts the pairs in which the wait
+    grew. ``confirmed`` is true if that count is too high to be chance.
+    """
 
     wait: WaitChange
     seen_in: int

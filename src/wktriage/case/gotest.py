@@ -59,8 +59,9 @@ class Result(StrEnum):
 class TestRun(msgspec.Struct, frozen=True):
     """The result of a regression test at one ref.
 
-    ``tests`` are the failed tests, or else those that passed, as ``package.Test``. ``output`` is
-    what they printed, at most 4 MB. A benchmark fails above its ``limit``.
+    ``tests`` names the failed tests in the form ``package.Test``. If no test failed, it names the
+    tests that passed. ``output`` holds up to 4 MB of their output. A benchmark counts as failed if
+    its result exceeds ``limit``.
     """
 
     __test__ = False  # pytest: this is no test
@@ -81,11 +82,13 @@ Attempt = tuple[Result, tuple[str, ...], str]
 def run(
     checkout: Path, ref: str, command: str, tests_from: str | None = None, limit: str | None = None
 ) -> TestRun:
-    """Run a ``go test`` command at ``ref`` of a checkout, ATTEMPTS times.
+    """Run a ``go test`` command ``ATTEMPTS`` times in a worktree of ``ref``.
 
-    A new test doesn't exist on the base yet, so test files (``_test.go``, ``testdata/``) are copied
-    there: those of the ref ``tests_from``, or else those changed or added in the checkout. Raises
-    UsageError for an invalid ref or command, and InfraError if git or go is missing.
+    A new test does not exist in an older commit, so test files (``_test.go``, ``testdata/``) are
+    first copied into the worktree. The files come from the ref ``tests_from``. Without
+    ``tests_from``, the checkout's uncommitted test files are copied.
+
+    Raises UsageError for an invalid ref or command, and InfraError if git or go is missing.
     """
     environment, words = command_words(command)
     is_benchmark = any(word.partition("=")[0] in ("-bench", "--bench") for word in words)

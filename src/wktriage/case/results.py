@@ -23,12 +23,13 @@ class Outcome(StrEnum):
 class Effect(msgspec.Struct, frozen=True):
     """The effect of a treatment on one signal.
 
-    ``control`` and ``treatment`` have one value per run, or None where it is unknown. ``shift`` is
-    the estimated change, and ``low`` and ``high`` bound its confidence interval. They are None if
-    there are too few runs.
+    ``control`` and ``treatment`` hold the signal's value in each run, or None if that value is
+    unknown. ``shift`` is the estimated change. ``low`` and ``high`` are the bounds of its
+    confidence interval. An estimate or a bound is None if there are too few runs to compute it.
 
-    If ``relative`` is true, the change, its bounds, ``min_effect`` and ``noise_floor`` are
-    fractions of the control's median (0.1 is 10 %). Otherwise they are in the signal's unit.
+    ``relative`` selects the unit of ``shift``, ``low``, ``high``, ``min_effect`` and
+    ``noise_floor``. If ``relative`` is true, these fields are fractions of the control's median, so
+    0.1 means 10 %. Otherwise they use the signal's own unit.
     """
 
     signal: str

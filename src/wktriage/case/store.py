@@ -151,7 +151,7 @@ class Case:
         private_files.write(path, data)
 
     def evidence(self, name: str) -> Path:
-        """Return the path of an evidence file, which may not exist."""
+        """Return the path of an evidence file without checking whether the file exists."""
         return self.directory / "evidence" / name
 
     def write_evidence(self, name: str, data: bytes) -> None:
@@ -169,19 +169,19 @@ class Case:
             raise UsageError(f"{path}: cannot be read: {exc}") from exc
 
     def register(self, registration: Registration) -> int:
-        """Add an experiment before its first run; return its number, from 1."""
+        """Add an experiment before its first run, and return its number. Numbers start at 1."""
         experiment = Experiment(registration, registration.sha256(), registration.repeats)
         self.save(experiments=(*self.experiments, experiment))
         return len(self.experiments)
 
     def change(self, number: int, experiment: Experiment) -> None:
-        """Replace an experiment, counted from 1, and write it."""
+        """Replace an experiment and save the case. The first experiment has ``number`` 1."""
         experiments = list(self.experiments)
         experiments[number - 1] = experiment
         self.save(experiments=tuple(experiments))
 
     def extend(self, number: int, pairs: int) -> None:
-        """Plan more pairs of runs for an experiment, counted from 1."""
+        """Plan more pairs of runs for an experiment. The first experiment has ``number`` 1."""
         experiment = self.experiments[number - 1]
         self.change(number, replace(experiment, repeats=experiment.repeats + pairs))
 
@@ -195,7 +195,10 @@ class Case:
         return next((each for each in self.document.comparisons if each.series == series), None)
 
     def compare(self, comparison: Comparison) -> Comparison:
-        """Add a comparison, or replace the one with the same series; write and return it."""
+        """Save a comparison in the case, and return the comparison.
+
+        An earlier comparison of the same series of trials is replaced.
+        """
         by_series = {each.series: each for each in (*self.document.comparisons, comparison)}
         self.save(comparisons=tuple(by_series.values()))
         return comparison

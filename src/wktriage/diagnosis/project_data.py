@@ -15,10 +15,10 @@ from wktriage.request import knobs, scenarios
 def check_project_data(
     project: Path = PROJECT, knobs_dir: Path = knobs.DIRECTORY, causes_dir: Path = causes.DIRECTORY
 ) -> None:
-    """Load all scenarios, knobs, causes and incident labels.
+    """Validate all scenarios, knobs, causes and incident labels by loading them.
 
-    Raises UsageError with file, place and a suggestion for the first mistake. The fault lab checks
-    its own files: see ``lab.faults.check_all``.
+    The first mistake raises a UsageError that says where the mistake is. The files of the fault lab
+    are validated separately by ``lab.faults.check_all``.
     """
     catalogue = signals.catalogue()
     for name in scenarios.names(project / "scenarios"):

@@ -32,10 +32,13 @@ repeats one error reaches about 300, and a file of zeros about 1000."""
 
 
 def unpack_bundle(archive: Path, target: Path) -> Path:
-    """Unpack a bundle into the new directory ``target``, without the archive's top directory.
+    """Unpack the archive of a bundle into the new directory ``target``.
 
-    Raises UsageError when the target exists, or the archive is damaged, unsafe, or has more than
-    one top directory; then no target is left.
+    The contents of the archive's top directory are placed directly in ``target``.
+
+    Raises UsageError if ``target`` already exists. Also raises UsageError if the archive is
+    damaged, is unsafe, or has several top directories. A failed call leaves no partly unpacked
+    ``target``.
     """
     try:
         return archives.unpack_bundle(archive, target)
@@ -137,7 +140,11 @@ def _to_bundle(
 
 
 def _converted(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Path:
-    """Return a new bundle if one of WuKongIM's tools wrote the folder, else the folder to read."""
+    """Convert the output folder of a WuKongIM tool to a bundle, and return the bundle's path.
+
+    Any other folder is returned unchanged. If WuKongIM's gate never started its load, the result is
+    the gate's ``logs`` directory.
+    """
     # Import these modules only here, because bundles written by wktriage need no conversion.
     from wktriage.importers import gate, load_tools
 
@@ -174,7 +181,11 @@ def _save_pipe(pipe: Path, target: Path) -> Path:
 
 
 def _unpacked(archive: Path, target: Path, room: int) -> Path:
-    """Unpack at most ``room`` bytes; return the top directory if there is just one."""
+    """Unpack at most ``room`` bytes into ``target``, and return the directory to read.
+
+    If the archive contains only one directory and its name is not ``logs``, that directory is
+    returned. Otherwise the result is ``target``.
+    """
     limits = replace(archives.BUNDLE_LIMITS, total_bytes=room)
     try:
         refused = (_unzip if _is_zip(archive) else archives.unpack)(archive, target, limits)

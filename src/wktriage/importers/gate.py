@@ -156,9 +156,10 @@ def _names(files: EvidenceFiles, times: dict[str, float], first: str) -> Iterato
 
 
 def _copy(files: EvidenceFiles, name: str, target: Path) -> None:
-    """Copy a file if it exists; for a node's empty scrape, write ``<target>.err`` instead.
+    """Copy the file ``name`` to ``target`` if the file exists.
 
-    The gate's script leaves an empty scrape if a node does not answer.
+    The gate's script leaves an empty metrics file when a node does not answer. For such a file, the
+    error file ``<target>.err`` is written instead of a copy.
     """
     target.parent.mkdir(parents=True, exist_ok=True)
     if files.exists(name) and not files.size(name) and name.startswith("metrics/node"):
@@ -193,7 +194,10 @@ def _untrusted_files(files: EvidenceFiles, needed: Iterable[str]) -> dict[str, l
 
 
 def _is_newer(files: EvidenceFiles, file: str) -> bool:
-    """Return whether a file states an unknown format, or is a report without a known one."""
+    """Return whether a file has a format that wktriage does not know.
+
+    A report that states no format also counts as unknown.
+    """
     if not file.endswith((".json", ".tsv")):
         return False
     stated = set(_STATED_FORMAT.findall(files.read_text(file, 1 << 16) or ""))

@@ -128,7 +128,7 @@ def _write_scrapes(
 def _durations(
     server: Prometheus, targets: Iterable[Target], start: float, end: float
 ) -> dict[float, float]:
-    """Return the milliseconds that each scrape took, by its time."""
+    """Map the time of each scrape to its duration in milliseconds."""
     span = f"[{round(end - start) + 1}s]"
     return {
         time: round(float(seconds) * 1000, 1)
@@ -161,7 +161,10 @@ def _host(address: str) -> str:
 
 
 def _rows_of_hosts(rows: list[dict[str, Any]], hosts: Collection[str]) -> list[dict[str, Any]]:
-    """Keep the rows that are about these hosts; if all are about one host, keep them anyway."""
+    """Return the rows that belong to ``hosts``.
+
+    If all rows come from a single host, they are returned regardless of the host's name.
+    """
     alone = len({row["host"] for row in rows}) == 1
     return [row for row in rows if alone or _host(row["host"]) in hosts]
 

@@ -138,7 +138,10 @@ def _profile(file: Path) -> bytes:
 
 
 def _files(given: Sequence[Path]) -> list[Path]:
-    """Return the files in the order given; those of a folder by name, with 9 before 10."""
+    """Return the given paths in order, and replace each folder with the files in it.
+
+    The files of a folder are sorted by name in natural order, so 9 comes before 10.
+    """
     files: list[Path] = []
     for path in given:
         if not path.is_dir():

@@ -119,10 +119,13 @@ class FunctionChange(NamedTuple):
 
 
 def calls_of(frames: Frames) -> tuple[str, ...]:
-    """Reduce a stack to a call path: the program's own functions, then the library call or "".
+    """Reduce a stack to a call path.
 
-    The outermost comes first; the path is empty without any own frame. A wrapper that only calls a
-    library's function of the same name counts as that library.
+    The path lists the program's own functions, starting with the outermost. The last element is the
+    library function that was called, or "" if there is no library call. A wrapper that has the same
+    name as the library function counts as the library call.
+
+    The path is empty if the stack contains none of the program's own functions.
     """
     own = [frame.declaration for frame in frames if frame.own][: MAX_CALLS_PER_PATH - 1]
     if not own:
@@ -145,9 +148,9 @@ def library_call(frames: Frames) -> str:
 
 
 def folded(samples: Iterable[PathCost]) -> list[PathCost]:
-    """Merge the costs with the same call path, whatever their line numbers; the largest first.
+    """Merge the costs that have the same call path, even if their line numbers differ.
 
-    Only the ``MAX_CALL_PATHS`` largest are kept.
+    The result contains the ``MAX_CALL_PATHS`` largest costs in descending order.
     """
     costs: dict[tuple[str, ...], PathCost] = {}
     for cost in sorted(samples, key=lambda cost: -cost.value):
@@ -252,9 +255,10 @@ class ProfileDiff:
         return key
 
     def _entry(self, key: Key) -> Key:
-        """Return the outermost caller that only one of the builds has; without any, ``key``.
+        """Return the function at which the new or removed code begins.
 
-        That is where the new or removed code begins.
+        This function is the outermost caller of ``key`` that appears in only one of the two builds.
+        If there is no such caller, the result is ``key``.
         """
         calls = self._heaviest(self._unexplained_stacks(key)).calls
         callers = calls[: calls.index(key[0])]
@@ -319,7 +323,7 @@ class ProfileDiff:
         return self._stacks[key] & self._unexplained
 
     def _sums(self, stacks: Iterable[int]) -> tuple[float, float, float]:
-        """Return these stacks' total in the earlier run, in the later one, and their variance."""
+        """Return the earlier total, the later total and the combined variance of ``stacks``."""
         sums, variance, first = [0.0, 0.0], 0.0, len(self._before.costs)
         for number in stacks:
             cost = self._costs[number]
@@ -333,7 +337,7 @@ class ProfileDiff:
         return now - self._ratio * before
 
     def _heaviest(self, stacks: set[int]) -> PathCost:
-        """Return the one of these call paths that changed most in the direction of their sum."""
+        """Return the call path that contributes most to the overall change of ``stacks``."""
         by_path = defaultdict(list)
         for number in sorted(stacks):
             by_path[self._costs[number].calls].append(number)

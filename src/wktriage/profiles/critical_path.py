@@ -248,10 +248,10 @@ class _Walker:
         return walk
 
     def _series(self, goroutine: Goroutine, index: int) -> list[int]:
-        """Return the indexes of a wait and of those right before it at the same line.
+        """Return the indexes of consecutive waits at one line of code, going back from ``index``.
 
-        They count as one wait, as in a loop that collects several answers. The series ends where
-        the goroutine made a new request, or its timer fired.
+        Such a series counts as one wait. An example is a loop that collects several answers. The
+        series ends where the goroutine made a new request or its timer fired.
         """
         transitions, series = goroutine.transitions, [index]
         for earlier in range(index - 1, max(-1, index - PIECES_CAP), -1):
@@ -310,9 +310,10 @@ def _is_released_by_peer(node: TracedNode, wait: Transition, woken: Transition) 
 
 
 def _to_waker(walk: _Walk, index: int) -> Ending | None:
-    """Move the backward walk to the goroutine that ended this wait, even across the network.
+    """Move the backward walk to the goroutine that ended a wait, which can be on another node.
 
-    Returns None, or why there is none: a timer ("tick"), or an unknown writer ("link").
+    Returns None on success. Returns "tick" if a timer ended the wait, and "link" if the wait was
+    ended by network data whose writer is unknown.
     """
     goroutine = walk.goroutine
     wait, woken = goroutine.transitions[index : index + 2]

@@ -133,7 +133,10 @@ class Trace:
         return goroutines + sum(map(size_of, self.stacks))
 
     def stacks_in(self, *functions: str) -> set[int]:
-        """Return the indexes of the stacks with a function whose name ends like one of these."""
+        """Return the indexes of the stacks that contain any of ``functions``.
+
+        Function names are matched by their suffix.
+        """
         stacks = enumerate(self.stacks)
         return {n for n, stack in stacks if any(f.function.endswith(functions) for f in stack)}
 

@@ -429,11 +429,11 @@ def _similarity(one: str, other: str) -> float:
 
 
 def under_new_names(before: PathCosts, now: PathCosts) -> PathCosts:
-    """Return the earlier paths, with the functions that moved named as they are now.
+    """Return a copy of ``before`` in which each moved function has its new name.
 
-    A function counts as moved if it is gone and a new function has the same unqualified name and a
-    similar full name. For example, ``transportv2.(*Conn).Call`` is compared with
-    ``transport.(*Conn).Call``.
+    A function counts as moved if it is missing from ``now``, and ``now`` has a new function with
+    the same unqualified name and a similar full name. For example, ``transportv2.(*Conn).Call`` is
+    renamed to ``transport.(*Conn).Call``, so that its costs in the two runs can be compared.
     """
 
     def functions(side: PathCosts) -> set[str]:
@@ -486,9 +486,10 @@ def _hides(added: Sequence[PathChange], gone: Sequence[PathChange]) -> bool:
 
 
 def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
-    """Return each function in which messages wait longer or more often, the likely cause first.
+    """Return a change for each function in which messages wait longer or more often.
 
-    Renamed waits are left out, and so are those that one more sequential request explains.
+    The likely cause comes first. A wait is left out if it was only renamed, or if an additional
+    sequential request explains its increase.
     """
     serial = _more_in_a_row(before.typical, now.typical)
     # An additional sequential request passes existing waits again and shifts the phase of their
@@ -619,10 +620,11 @@ def _longer_tail(before: PathCosts, now: PathCosts) -> Iterator[PathChange]:
 
 
 def _more_often(before: PathGroup, now: PathGroup) -> list[PathChange]:
-    """Return the waits that a message passes more often: new ones first, then the most certain.
+    """Return the waits that a message passes more often than before.
 
-    The rise must be significant and cost ``LEAST_SECONDS``. There are none if too few messages of
-    either side could be followed.
+    An increase must be significant and cost at least ``LEAST_SECONDS``. New waits come first,
+    followed by the most significant increases. The list is empty if too few messages could be
+    followed in either run.
     """
     found = []
     for place in now.steps if before.is_counted and now.is_counted else ():

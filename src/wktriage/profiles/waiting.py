@@ -191,8 +191,8 @@ def _idle(
 def _calls(stacks: Iterable[Frames]) -> dict[Frames, Frames]:
     """Map each stack to the server's own frames, without wrappers that start goroutines.
 
-    Stacks that serve a request for metrics, a profile or a trace get no entry: observing the server
-    causes them.
+    Stacks that serve a request for metrics, a profile or a trace are left out, because they exist
+    only while the server is being observed.
     """
     own = {frames: [f for f in frames if f.own] for frames in stacks if not observes(frames)}
     wrappers = launchers(own.values())

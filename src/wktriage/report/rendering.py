@@ -42,15 +42,19 @@ def code(value: object) -> str:
 
 
 def clock(moment: object, length: int = 8) -> str:
-    """Return the time of day (UTC) of epoch seconds: ``10:40:57``, with ms in 12 characters."""
+    """Format epoch seconds as a time of day in UTC, such as ``10:40:57``.
+
+    Pass ``length=12`` to include milliseconds.
+    """
     text = iso(moment) if isinstance(moment, int | float) else None
     return text[11 : 11 + length] if text else "unknown"
 
 
 def words(text: str) -> Markup:
-    """Escape a text so that names, paths, ids and amounts only break if a line is too short.
+    """Escape a text for HTML, and avoid line breaks inside names, paths, ids and amounts.
 
-    It adds no character: what is copied or searched for stays the same.
+    Such a word is broken only if it is longer than the line. Only markup is added, so copying and
+    searching the text still work.
     """
     # Odd parts are the matches.
     return Markup().join(_word(part) if n % 2 else part for n, part in enumerate(_WORD.split(text)))

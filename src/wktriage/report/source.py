@@ -61,7 +61,11 @@ class _Declared(NamedTuple):
 
 
 class WantedLine(NamedTuple):
-    """A line of a function, as evidence names it, and the ``error`` that it logged."""
+    """A line of code to look up in the checkout.
+
+    The function, file and line number come from the evidence of a run. If the line logged an error,
+    ``error`` is the text of that error.
+    """
 
     function: str
     file: str
@@ -71,9 +75,10 @@ class WantedLine(NamedTuple):
 
 @dataclass(frozen=True)
 class Excerpt:
-    """A line of code among its neighbours, by number and safe to show.
+    """A line of code and the lines around it.
 
-    ``changed`` names the commit that last touched the line.
+    ``lines`` maps each line number to its text, which has been cleaned for display. ``changed``
+    names the commit that last changed the line.
     """
 
     file: str
@@ -91,7 +96,11 @@ class Excerpt:
 
 @dataclass(frozen=True)
 class Lookup:
-    """The code of a line, or why it is ``missing``. ``origins`` create the text of its error."""
+    """The result of looking up one line of code.
+
+    ``excerpt`` has the code. If the code was not found, ``missing`` gives the reason. If the line
+    logged an error, ``origins`` lists the lines that create the error's text.
+    """
 
     excerpt: Excerpt | None = None
     missing: str = ""
@@ -100,7 +109,10 @@ class Lookup:
 
 @dataclass(frozen=True)
 class Edit:
-    """How the diff from the reference relates to a changed function, with the commit's URL."""
+    """A statement about whether a function whose cost changed was edited since the reference run.
+
+    ``link`` is the GitHub URL of the commit that made the edit, if the URL is known.
+    """
 
     text: str
     link: Annotated[str, msgspec.Meta(pattern=r"^(https://github\.com/[\w./-]+)?\Z")] = ""
@@ -108,7 +120,10 @@ class Edit:
 
 @dataclass(frozen=True)
 class SourceCode:
-    """What a checkout shows for the first call sites of a verdict; ``note`` names the revision."""
+    """The source code of the first call sites in a verdict.
+
+    ``note`` says which revision was read, or why the code could not be read.
+    """
 
     note: str = ""
     lookups: Sequence[Lookup] = ()
@@ -197,7 +212,10 @@ def _identity(bundle: Bundle, verdict: Verdict) -> str:
 def _without_revision(
     sites: Sequence[WantedLine], checkout: Path, recorded: str | None
 ) -> SourceCode:
-    """Look up only errors, at HEAD. Their texts rarely change, whereas line numbers do."""
+    """Search HEAD for the logged errors when the revision that ran is not available.
+
+    Line numbers are not looked up, because they differ between revisions. Error texts rarely do.
+    """
     head = _Tree(checkout, git.resolve(checkout, "HEAD"), {})
     found = [Lookup(origins=head.origins(site)) for site in sites]
     note = "The run did not record its revision. Pass it with classify --revision."
@@ -212,7 +230,10 @@ def _without_revision(
 
 
 def _edits(now: _Tree, changes: Changes | None) -> list[Edit]:
-    """Say of each changed function whether the diff touches it, or else one of its callers."""
+    """Describe the code edits that can explain why the cost of a function changed.
+
+    The diff is searched for the function first, then for its callee, and then for its callers.
+    """
     if not (changes and changes["functions"] and (commit := changes["commit"])):
         return []
     try:
@@ -325,7 +346,11 @@ class _Tree:
         return found
 
     def last_edit(self, before: _Tree, old: _Declared, new: _Declared) -> git.Commit | None:
-        """Return the commit of the first line that is new in a function, or else of its file."""
+        """Return the commit that added the first new line of a function.
+
+        If there is no such commit, a commit that changed the function's file is used. The result is
+        None if the file has uncommitted changes.
+        """
         file = new.file or old.file
         if file in self.uncommitted:
             return None
@@ -346,7 +371,10 @@ class _Tree:
         return f"https://github.com/{remote[1]}/commit/{commit.hash}" if remote and pushed else ""
 
     def _as_it_ran(self, file: str) -> list[str]:
-        """Return the lines of a file as it ran; as committed if the checkout has changed since."""
+        """Return the lines that a file had during the run.
+
+        If the checkout no longer has the run's uncommitted changes, the committed version is used.
+        """
         if file in self._files:
             return (file in self.uncommitted and self._working_copy(file)) or self._committed(file)
         if file not in self.uncommitted:
@@ -390,7 +418,10 @@ class _Tree:
 
 
 def _fit(text: str, error: str) -> int:
-    """Return how many characters of an error a literal supplies; 0 if less than half of them."""
+    """Return how many characters of ``error`` come from the string literal ``text``.
+
+    The result is 0 if the literal does not match, or covers less than half of the error.
+    """
     pieces = text.split("*")
     if not all(piece in error for piece in pieces):
         return 0
@@ -403,7 +434,10 @@ def _fit(text: str, error: str) -> int:
 
 
 def _ends_inside(lines: Sequence[str], function: str) -> bool:
-    """Return whether the last line can belong to a function: images can be older than checkouts."""
+    """Return whether the last of ``lines`` can belong to ``function``.
+
+    The check is needed because the server's image can be older than the checkout.
+    """
     declared = next(filter(None, map(_DECLARATION.match, reversed(lines))), None)
     return not function or bool(declared and declared[1] in (None, *re.split(r"\W", function)))
 

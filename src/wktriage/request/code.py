@@ -96,14 +96,22 @@ def is_release(revision: str, *, can_build: bool = True) -> bool:
 
 
 def named_release(values: Mapping[str, Any]) -> str | None:
-    """Return the release that the extra vars choose, if any. ``code`` takes precedence."""
+    """Return the release version or archive path that the extra vars select, or None.
+
+    If ``code`` is set, ``wukongim_release`` is ignored. The result is None if ``code`` is a git
+    ref.
+    """
     if revision := str(values.get(CODE) or ""):
         return revision if is_release(revision, can_build=bool(values.get(COMMAND))) else None
     return str(values.get(RELEASE) or "") or None
 
 
 def _release(name: str, url: str, runs_dir: Path) -> Code:
-    """Return the release for a version or the path of an archive. Raises UsageError."""
+    """Return the release that ``name`` identifies.
+
+    ``name`` is either a version number or the path of an archive. Raises UsageError if the archive
+    is unreadable, or if the version or the download URL is invalid.
+    """
     if name.endswith(_ARCHIVE_SUFFIXES):
         commit = source = str(Path.cwd() / Path(name).expanduser())
         try:
@@ -137,9 +145,13 @@ def _release(name: str, url: str, runs_dir: Path) -> Code:
 def requested(
     values: Mapping[str, Any], runs_dir: Path, ref: str | None = None, *, counters: bool = False
 ) -> Code | None:
-    """Return the code that ``ref`` or the extra vars select, or None if nothing is selected.
+    """Return the git ref or the release that a run should use.
 
-    Raises UsageError if the build command, the repository or the commit is missing.
+    If ``ref`` is given, it overrides the extra vars in ``values``. The result is None if neither of
+    them selects any code.
+
+    A git ref has to be built. Raises UsageError if no build command or repository is configured, or
+    if the repository does not contain the ref.
     """
     if not ref and (release := named_release(values)):
         return _release(release, str(values.get(RELEASE_URL) or versions.RELEASES_URL), runs_dir)
@@ -204,7 +216,10 @@ def build_of(inputs: Mapping[str, Any]) -> str | None:
 
 
 def turned(inputs: Mapping[str, Any], commit: str) -> dict[str, str]:
-    """Return the fingerprint inputs for another commit that the same command builds."""
+    """Return the fingerprint inputs for a build of ``commit``.
+
+    The build is assumed to use the same build command as the run that ``inputs`` describes.
+    """
     match = _IMAGE.match(str(inputs.get("image")))
     mark = match["command"] if match else "0" * 8
     return inputs_of(commit, f"wktriage-build:{commit}-{mark}")

@@ -276,10 +276,11 @@ def check_names(names: Iterable[str], known: Collection[str] = KNOWN) -> None:
 class StackHost:
     """A host of the stack, as described in the inventory.
 
-    ``address`` is how the other hosts reach it; ``local`` means that it is the controller.
-    ``settings`` are its inventory variables listed in ``HOST_SETTINGS``. ``home`` is the home
-    directory of the user there, if known; ``in_play`` is false when ``--limit`` excludes it.
-    ``down`` means that it did not answer at all.
+    Other hosts reach this host at ``address``. ``settings`` contains the inventory variables that
+    ``HOST_SETTINGS`` lists. ``home`` is the user's home directory on the host, if known.
+
+    ``local`` is true if the host is the controller. ``in_play`` is false if ``--limit`` excludes
+    the host. ``down`` is true if the host did not answer.
     """
 
     name: str
@@ -378,7 +379,10 @@ class RequestBuilder:
         return {n: _as_number(n, self.values[n]) for n in LIMITS if n in self.values}
 
     def node_env(self) -> dict[str, str]:
-        """Return the environment variables for nodes, checked because a bad one stops a node."""
+        """Return the validated environment variables for the nodes.
+
+        An invalid variable could prevent a node from starting.
+        """
         given = self.values.get("node_env", {})
         variables = parse_object(given) if isinstance(given, str) else given
         if not isinstance(variables, Mapping):

@@ -136,7 +136,7 @@ class ScenarioFile:
 
     @property
     def connect_rate(self) -> float | None:
-        """The connection rate in users per second, or None if it is unlimited."""
+        """The number of users that connect per second, or None if the file sets no limit."""
         return parse_rate(self._file.online.connect_rate)
 
     @property
@@ -148,9 +148,10 @@ class ScenarioFile:
 
     @property
     def limits(self) -> dict[str, float]:
-        """The file's limits, keyed by signal name.
+        """A mapping from signal names to the limits that the scenario file sets.
 
-        As in wkbench, an error limit of 0 allows no errors, and a latency limit of 0 is ignored.
+        A limit of 0 has the same meaning as in wkbench. For an error rate, 0 means that no errors
+        are allowed. For a latency, 0 means that there is no limit.
         """
         hard, soft, goals = self._file.limits.hard, self._file.limits.soft, self._file.objectives
         limits = {
@@ -196,7 +197,11 @@ class ScenarioFile:
 
 
 def requested(values: Mapping[str, Any]) -> ScenarioFile | None:
-    """Return the scenario that extra vars give as a path or as JSON, if any. Raises UsageError."""
+    """Load the scenario from the extra var ``wkbench_scenario``, or return None if it is unset.
+
+    The value is either a file path or inline JSON. Raises UsageError if the scenario is invalid or
+    conflicts with the extra var ``scenario``.
+    """
     given, name = values.get(VARIABLE), values.get("scenario")
     if given is None:
         if name == SCENARIO:

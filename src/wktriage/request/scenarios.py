@@ -100,7 +100,10 @@ def limited(scenario: Scenario, limits: Mapping[str, float]) -> Scenario:
 
 
 def as_run(name: str, limits: Mapping[str, float], workload: Mapping[str, Any]) -> Scenario:
-    """Return a scenario with the user's limits, without criteria that this load can't measure."""
+    """Return a scenario with the user's limits applied.
+
+    The receive latency criterion is removed if the workload does not verify received messages.
+    """
     scenario = limited(load(name), limits)
     if not scenario.wkbench or workload["verify_recv"] != "none":
         return scenario

@@ -66,8 +66,9 @@ Fits = Callable[[Mapping[str, Any], Mapping[str, Any]], bool]
 def find_baseline(runs_dir: Path, stack: Mapping[str, Any]) -> Found | None:
     """Return the newest smoke-default on the same stack if it is healthy, or else None.
 
-    An older one never stands in for one that failed or did not finish. ``stack`` has the driver's
-    facts (stack.json) and the ``boot_id`` of its hosts. Unknown facts never count as equal.
+    If the newest run failed or did not finish, older runs are not considered. ``stack`` contains
+    the fields of stack.json and the ``boot_id`` of the hosts. Two stacks count as different if any
+    of the compared fields is unknown.
     """
     target = _identity(stack)
 
@@ -94,9 +95,10 @@ def _identity(facts: Mapping[str, Any]) -> dict[str, Any]:
 
 @dataclass(frozen=True)
 class Gate:
-    """Whether a run may start, according to the baseline that was ``found``.
+    """The decision whether a run can start.
 
-    ``run_next`` means that a baseline has to run first, ``refused`` that it failed.
+    ``found`` is the baseline that the decision is based on. ``run_next`` means that a baseline must
+    run first. ``refused`` means that the baseline failed.
     """
 
     found: Found | None = None
@@ -147,10 +149,13 @@ def needed(request: Request, purpose: str) -> bool:
 
 
 def missed_narrowly(verdict: Verdict) -> bool:
-    """Return whether only latency was too high: no message failed, and the offered rate was met.
+    """Return whether a failed baseline came close enough to passing to deserve a retry.
 
-    On small machines, results vary enough for the same build to pass once and fail the next time.
-    That includes an election, which costs presence routes, but no other loss of deliveries.
+    The run must have reached the offered rate without send errors, receive errors or duplicate
+    deliveries. Such a run typically failed on latency, which varies a lot on small machines.
+
+    Lost deliveries are tolerated only if missing presence routes explain them. A leader election
+    can cause such a loss even with a good build.
     """
     values = {name: signal["value"] for name, signal in verdict["signals"].items()}
     if values.get(REPEATED) or (values.get(LOST) and not values.get("routes_explain_loss")):
@@ -163,11 +168,13 @@ def missed_narrowly(verdict: Verdict) -> bool:
 def find_twin(runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | None) -> Found | None:
     """Return the newest clean twin of a run on accumulated data, or None.
 
-    ``inputs`` are the run's inputs as in fingerprint.json. A twin has the same inputs except for
-    ``mode``, and the same image. Its scenario may have another name (``accumulated-data`` is
-    ``smoke-default`` on old data) if the success criteria are the same. Boot and window may differ.
+    A clean twin is a run that started without data but had the same image and otherwise the same
+    ``inputs`` (see fingerprint.json). The scenario name can differ if the success criteria are
+    equal. For example, ``accumulated-data`` is ``smoke-default`` on old data. The boot id and the
+    window length can also differ.
 
-    Unclassified runs are skipped, and so are failed lab runs, as inputs don't include their faults.
+    Unclassified runs are skipped. Failed runs of the fault lab are also skipped, because their
+    inputs do not show which fault was injected.
     """
 
     def fits(manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
@@ -274,7 +281,8 @@ def reference(bundle: Path, verdict: Verdict) -> dict[str, Any]:
 def in_short(bundle: Path, verdict: Verdict) -> dict[str, Any]:
     """Return a reference to a bundle, with the main results of its verdict.
 
-    It has no measurements, since those of clean and accumulated runs must not be compared.
+    Measurements are left out, because they are not comparable between a clean run and a run on
+    accumulated data.
     """
     manifest = bundle / MANIFEST
     return {

@@ -37,10 +37,12 @@ They change no result, except for the code to build, which a case records separa
 
 @dataclass(frozen=True)
 class Bench:
-    """The inventory's driver and hosts, and the directory for default paths.
+    """The environment in which runs are repeated or varied.
 
-    ``stack`` has the extra vars for the stack, which all runs share. ``say`` prints a line of
-    progress. ``node_env`` is the user's, for the settings that are not taken from a bundle.
+    ``driver`` and ``hosts`` come from the inventory. Default paths are relative to ``root``.
+    ``stack`` contains the extra vars that all runs share. ``say`` prints a progress message.
+    ``node_env`` contains the user's node settings, which supply the values that are not taken from
+    a bundle.
     """
 
     driver: str
@@ -61,9 +63,10 @@ class Bench:
         return replace(self, stack=options.stack, node_env=options.run.get("node_env"))
 
     def check(self, values: Mapping[str, Any], *, built: bool = True) -> Request:
-        """Return the checked request of a run; its code may not be ``built`` yet.
+        """Validate the extra vars of a run and return them as a Request.
 
-        Raises UsageError.
+        Pass ``built=False`` if the code has not been built yet. Raises UsageError for an invalid
+        value.
         """
         return drivers.check_request(
             values,
@@ -75,10 +78,10 @@ class Bench:
         )
 
     def digest(self, values: Mapping[str, Any], *, built: bool = False) -> str:
-        """Return a hash of all inputs of a run with these extra vars, to notice when one changes.
+        """Return a hash that changes when any input of the run changes.
 
-        It covers the inventory, and the content of the scenario, of its file and, if they are
-        ``built``, of the binaries. Raises UsageError.
+        The hash covers the request, the inventory, the scenario and the scenario file. If ``built``
+        is true, it also covers the binaries. Raises UsageError for an invalid value.
         """
         request = self.check(values, built=built)
         inputs = {name: each for name, each in request.as_dict().items() if name not in _INCIDENTAL}
@@ -93,8 +96,8 @@ class Bench:
     def request(self, original: Bundle, inputs: Mapping[str, Any], duration: int) -> dict[str, Any]:
         """Return the extra vars of a run with these inputs and a window of ``duration`` seconds.
 
-        ``original`` is the run that it repeats or varies. Raises UsageError if this stack
-        can't do the run.
+        ``original`` is the bundle of the run to repeat or vary. Raises UsageError if this stack
+        does not support the run.
         """
         values = {**self.stack, **request_of(inputs), "duration": duration}
         if not drivers.named(self.driver).replays:
@@ -118,7 +121,9 @@ class Bench:
     def predict(self, values: Mapping[str, Any], control: Mapping[str, Any]) -> dict[str, Any]:
         """Return the fingerprint inputs that a run with these extra vars will have.
 
-        Those that are only known after a build are taken from the control. Raises UsageError.
+        Some inputs, such as the image, are only known after a build. They are copied from
+        ``control``, which contains the inputs of the control run. Raises UsageError for an invalid
+        value.
         """
         request = self.check(values)
         document = planning.run_document(request, purpose="experiment", boot_id=None)

@@ -144,10 +144,11 @@ def host_task_command(
 
 
 def read_clock(ask: Callable[[], str]) -> ClockReading:
-    """Measure how far a host's clock is ahead; ``ask`` returns the output of READ_CLOCK there.
+    """Measure how far a host's clock is ahead of the controller's clock.
 
-    As in NTP, the uncertainty is half of the round trip. Slow answers are repeated, and the fastest
-    one counts. Raises InfraError when the host does not print a time.
+    ``ask`` runs READ_CLOCK on the host and returns the output. As in NTP, the uncertainty is half
+    of the round-trip time. A slow host is asked up to three times, and the fastest answer is used.
+    Raises InfraError if the host does not print a time.
     """
     readings: list[ClockReading] = []
     for _ in range(3):
@@ -170,12 +171,15 @@ def last_line(printed: str) -> str:
 
 
 def fetch(offer: str, ask: Callable[[int, int], str], target: Path, broken: type[Exception]) -> int:
-    """Fetch the packed evidence of a host to ``target``; return its size, 0 if there is none.
+    """Download a host's evidence archive to ``target`` and return its size in bytes.
 
-    ``offer`` is the output of the host task ``pack``. ``ask`` runs ``send`` with an offset and a
-    length, and raises ``broken`` if the connection fails; after the last of the ``PAUSES``, this is
-    passed on. An interrupted transfer is resumed from the partial file next to ``target``. Raises
-    InfraError for damaged or oversized evidence.
+    ``offer`` is the output of the host task ``pack``. The size is 0 if the host has no evidence.
+
+    ``ask`` runs the host task ``send`` with an offset and a length. It must raise ``broken`` if the
+    connection fails. The call is retried after each delay in ``PAUSES``, and the last error is
+    raised again. An interrupted transfer resumes from a partial file next to ``target``.
+
+    Raises InfraError if the archive is damaged or too large.
     """
     line = last_line(offer)
     if line == host_tasks.NOTHING:

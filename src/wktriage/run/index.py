@@ -50,7 +50,11 @@ class Built:
 
 @dataclass(frozen=True)
 class Prune:
-    """Bundles and builds to remove, and old bundles to keep with the reason."""
+    """A plan for cleaning up the runs directory.
+
+    ``removed`` and ``builds`` list what to delete. ``needed`` lists the old bundles that must stay,
+    together with the reason for each.
+    """
 
     removed: tuple[ListedRun, ...]
     needed: tuple[tuple[ListedRun, str], ...]
@@ -101,7 +105,10 @@ def plan_prune(runs_dir: Path, cases_dir: Path, keep: int) -> Prune:
 
 
 def _old_builds(runs_dir: Path) -> Iterator[Built]:
-    """Yield builds that are not in use: none while a run is under way, and no recent ones."""
+    """Yield the builds that are older than the build timeout.
+
+    Nothing is yielded while a run is in progress, because that run could be using any build.
+    """
     directory = runs_dir / codes.DIRECTORY
     if directory.is_symlink() or not directory.is_dir() or record.under_way(runs_dir):
         return

@@ -28,7 +28,7 @@ STEPS_SECONDS = 55.0  # six steps of a capacity search; sixteen slow ones take t
 
 
 def workload(request: Request) -> dict[str, Any]:
-    """Return the workload of a run, with new users, so that all channels are cold."""
+    """Return the workload of a run with a unique user id prefix, so that channels start cold."""
     run = hashlib.sha256(request.bundle_id.encode()).hexdigest()[:8]
     return {**request.workload, "uid_prefix": f"t{run}-u"}
 
@@ -41,8 +41,9 @@ def sim_env(request: Request) -> dict[str, str]:
 def baseline_request(request: Request) -> Request:
     """Return the request for a baseline on the same stack.
 
-    It has the same node environment and connect rate, and is always clean and settled. For a run on
-    accumulated data, it uses another data root.
+    The baseline keeps the node environment and the connect rate of ``request``. It always starts
+    without data and waits for the cluster to settle. If ``request`` uses accumulated data, the
+    baseline gets its own data root so that this data is not deleted.
     """
     data_root = Path(request.data_root)
     return replace(

@@ -31,7 +31,12 @@ NETWORK_FILESYSTEMS = frozenset({"nfs", "nfs4", "cifs", "smb3", "9p", "fuse.sshf
 
 
 def check_disks(host: str, disks: Mapping[str, Mapping[str, Any]], findings: Findings) -> None:
-    """Check permissions, free space and filesystem of a host's directories, by variable name."""
+    """Add errors and warnings about a host's directories to ``findings``.
+
+    ``disks`` maps an option name, such as ``data_root``, to information about that directory. Each
+    directory must be writable and have enough free space. A warning is added if ``data_root`` is
+    nearly full, in memory or on a network filesystem.
+    """
     for name, disk in disks.items():
         free, need = int(disk["free_bytes"]), MIN_FREE_BYTES[name]
         if not disk["writable"]:
@@ -58,7 +63,7 @@ def check_disks(host: str, disks: Mapping[str, Mapping[str, Any]], findings: Fin
 
 
 def check_runs_dir(runs_dir: Path, findings: Findings) -> None:
-    """Check that bundles can be written on this machine."""
+    """Add an error to ``findings`` if bundles cannot be written on this machine."""
     parent = next(path for path in (runs_dir, *runs_dir.parents) if path.exists())
     if not os.access(parent, os.W_OK):
         problem = f"{parent} on this machine is not writable: set runs_dir to another directory"
@@ -66,9 +71,10 @@ def check_runs_dir(runs_dir: Path, findings: Findings) -> None:
 
 
 def check_clocks(offsets: Mapping[str, float], *, uncertainty: float, findings: Findings) -> None:
-    """Compare the hosts' clocks; ``offsets`` are seconds ahead of the controller.
+    """Add a warning to ``findings`` if the clocks of the hosts differ too much.
 
-    ``uncertainty`` (s) is how well each offset is known; differences within it are ignored.
+    ``offsets`` gives the number of seconds by which each host is ahead of the controller.
+    ``uncertainty`` is the measurement error of each offset, also in seconds.
     """
     if len(offsets) < 2:
         return
@@ -82,7 +88,7 @@ def check_clocks(offsets: Mapping[str, float], *, uncertainty: float, findings: 
 
 
 def round_seconds(probes: Iterable[Mapping[str, Any]]) -> float:
-    """Return the seconds that it took to probe all hosts; 0.0 for a single one."""
+    """Return the seconds that it took to probe all hosts, or 0.0 if there is only one host."""
     spans = [(float(probe["asked_at"]), float(probe["answered_at"])) for probe in probes]
     if len(spans) < 2:
         return 0.0
@@ -90,7 +96,7 @@ def round_seconds(probes: Iterable[Mapping[str, Any]]) -> float:
 
 
 def boot_id(by_host: Mapping[str, str | None]) -> str | None:
-    """Return one id for the current boots of all hosts; None if one is unknown."""
+    """Combine the boot ids of all hosts into one string. Return None if any id is unknown."""
     if any(not v for v in by_host.values()):
         return None
     if len(by_host) == 1:
@@ -99,9 +105,10 @@ def boot_id(by_host: Mapping[str, str | None]) -> str | None:
 
 
 def run(request: Request, answers: Mapping[str, Mapping[str, Any]], driver: Driver) -> Findings:
-    """Run all checks; ``answers`` has the result of wk_host_probe for each host.
+    """Run all preflight checks and return their findings.
 
-    Raises all errors as one.
+    ``answers`` maps each host to its result from wk_host_probe. If any checks fail, a single
+    exception lists all errors.
     """
     findings = Findings()
     probes = {host: answer["probe"] for host, answer in answers.items() if "probe" in answer}

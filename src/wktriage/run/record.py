@@ -35,9 +35,9 @@ RESERVE_BYTES = 256 * 1024
 
 
 def process_start(pid: int) -> str | None:
-    """Return when a process started, to detect reused pids; None if it is gone.
+    """Return the start time of a process, or None if it has exited or is a zombie.
 
-    Zombies count as gone.
+    Callers compare start times to detect that a pid was reused.
     """
     try:
         fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
@@ -53,14 +53,18 @@ def process_start(pid: int) -> str | None:
 
 
 class RunPaths:
-    """The paths of a run.
+    """The paths of a run's bundle and temporary files.
 
-    ``work`` has the work files: ``run_file`` with the request and the stack's facts,
-    ``topology_file`` from the driver, and ``packed`` with the evidence and clock offsets of the
-    hosts. ``pending_file`` marks an unfinished run. ``reserve_file`` reserves space, and is deleted
-    on a full disk to record why the run failed. The pending file becomes ``waiting_file`` if the
-    run ends while a host still has evidence. ``failed_start`` tells the tasks of all hosts that a
-    process keeps exiting on one.
+    These attributes need an explanation:
+
+    - ``work`` is the directory for temporary files.
+    - ``run_file`` stores the request and the description of the stack.
+    - ``topology_file`` is written by the driver.
+    - ``packed`` holds the evidence archive and the clock offset of each host.
+    - ``pending_file`` exists while the run is unfinished.
+    - ``waiting_file`` replaces ``pending_file`` if the run ends while a host still has evidence.
+    - ``reserve_file`` is deleted when the disk is full, which frees space to record the failure.
+    - ``failed_start`` tells the tasks of all hosts that a process keeps exiting on some host.
     """
 
     def __init__(self, runs_dir: Path, bundle_id: str) -> None:
@@ -80,21 +84,24 @@ class RunPaths:
         return self.packed / f"{host}.tar.gz"
 
     def cleared(self, host: str) -> Path:
-        """Return the file that exists once a host is known to have nothing of the run any more."""
+        """Return the marker file that confirms that a host holds no more evidence of the run."""
         return self.packed / f"{host}.cleared"
 
     @classmethod
     def from_request(cls, request: Request) -> RunPaths:
-        """Return the paths for a request."""
+        """Return the paths of the run that ``request`` describes."""
         return cls(Path(request.runs_dir), request.bundle_id)
 
 
 def claim(runs_dir: Path, *, named: bool) -> None:
-    """Mark a runs directory as trusted. Raises UsageError if it may belong to someone else.
+    """Mark a runs directory as trusted.
 
-    Runs execute programs from its hidden subdirectories, and the default runs directory may be
-    inside the current directory. Existing subdirectories are therefore only trusted if this user
-    created them or passed the directory explicitly (``named``).
+    wktriage executes programs that are stored in hidden subdirectories of the runs directory.
+    Someone else could have put programs there, because the default runs directory can be inside the
+    current directory.
+
+    Raises UsageError if the directory is not trusted yet and already has hidden subdirectories.
+    ``named`` means that the user chose the directory explicitly, which skips this check.
     """
     if runs_dir.parent == PROJECT or receipts.exists(runs_dir, b""):
         return
@@ -110,8 +117,10 @@ def claim(runs_dir: Path, *, named: bool) -> None:
 def begin(paths: RunPaths, run: Mapping[str, Any], *, pid: int, remote: Sequence[str] = ()) -> None:
     """Create a run's directories, run.json and pending file.
 
-    ``pid`` is the controlling process. ``remote`` has the hosts that are other machines, whose
-    evidence only a playbook can fetch. Raises UsageError when the bundle exists already.
+    ``pid`` identifies the process that controls the run. ``remote`` lists the remote hosts. They
+    are recorded because fetching their evidence requires a playbook.
+
+    Raises UsageError if the bundle already exists.
     """
     try:
         if not paths.runs_dir.is_dir():
@@ -139,12 +148,16 @@ def _files(paths: RunPaths) -> tuple[Path, Path]:
 
 
 def facts(paths: RunPaths) -> RunRecord:
-    """Return all that was recorded about a run; an empty record once it is finished."""
+    """Return the record of a run. The record of a finished run is empty."""
     return RunRecord.from_document(_document(paths))
 
 
 def may_finish(paths: RunPaths, run: RunRecord) -> bool:
-    """Return whether the command ``finish`` was noted here, not unpacked from an archive."""
+    """Return whether the run's ``finish`` command is safe to execute.
+
+    The command is trusted only if wktriage recorded it on this machine. A record that was unpacked
+    from someone else's archive could contain any command.
+    """
     return receipts.exists(paths.run_file, _finishing(run))
 
 
@@ -158,11 +171,17 @@ def _document(paths: RunPaths) -> dict[str, Any]:
 
 
 def note(paths: RunPaths, **news: Any) -> bool:
-    """Add facts to a run's record; return False if it is finished, which it then stays.
+    """Add fields to a run's record. Return False without writing if the run is finished.
 
-    ``interrupted`` is why it ends early, ``finish`` the command that finishes a run on other
-    machines, ``cwd`` where to run that, ``guard`` the pid of the guard process. Uses the reserved
-    space on a full disk, and raises InfraError when that is gone, too.
+    The fields include:
+
+    - ``interrupted`` is the reason why the run ends early.
+    - ``finish`` is the command that finishes a run on remote hosts.
+    - ``cwd`` is the working directory for that command.
+    - ``guard`` is the pid of the process that finishes the run if the controller dies.
+
+    If a write fails, the reserve file is deleted to free disk space. Raises InfraError if the
+    record still cannot be written.
     """
     if not paths.runs_dir.is_dir():
         return False
@@ -190,7 +209,7 @@ def note_failure(paths: RunPaths, task: str, message: str) -> None:
 
 
 def note_settling(paths: RunPaths, seconds: float, unsettled: str | None) -> None:
-    """Record how long a host waited for the leaders, and why they did not settle, if so."""
+    """Record how long a host waited for stable leaders, and the reason if the wait failed."""
     # Hosts report in any order, and one's success must not erase another's reason.
     note(paths, settling_seconds=seconds, **({"unsettled": unsettled} if unsettled else {}))
 
@@ -219,10 +238,11 @@ def interrupt(paths: RunPaths | None) -> list[str]:
 
 
 def end(paths: RunPaths, *, waits: bool = False) -> None:
-    """Mark a run as finished: remove its work files, its pending file, and an empty bundle.
+    """Mark a run as finished and remove its temporary files.
 
-    Removes partial bundles of killed processes, too. A run that ``waits`` for a host keeps its work
-    files, from which its bundle can be made again.
+    An empty bundle directory is also removed, as are partial bundles left by killed processes. Set
+    ``waits`` if a host still has evidence. The work files are then kept, so that the bundle can be
+    rebuilt when the evidence arrives.
     """
     with suppress(OSError):
         paths.bundle.rmdir()

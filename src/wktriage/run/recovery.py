@@ -97,9 +97,10 @@ def _directories(paths: RunPaths) -> dict[str, str]:
 
 
 def left_on_hosts(paths: RunPaths) -> list[dict[str, Any]]:
-    """Return ``host`` and ``directory`` of evidence still on hosts, and if it was ``fetched``.
+    """Return an entry for each host that still holds evidence of the run.
 
-    Another machine counts until it has answered that it has nothing.
+    Each entry has the keys ``host``, ``directory`` and ``fetched``. A remote host stays in the list
+    until it confirms that it holds no more evidence.
     """
     remote, left = record.facts(paths).remote, []
     for host, directory in _directories(paths).items():
@@ -114,7 +115,7 @@ def left_on_hosts(paths: RunPaths) -> list[dict[str, Any]]:
 
 
 def _pack_here(paths: RunPaths, reason: str | None) -> None:
-    """Stop the collectors on this machine that no playbook has asked, and pack their evidence."""
+    """Stop and pack the local collectors whose evidence has not been fetched yet."""
     remote = record.facts(paths).remote
     for left in left_on_hosts(paths):
         if (host := left["host"]) not in remote:
@@ -172,13 +173,16 @@ def refuse(paths: RunPaths, run: Mapping[str, Any], baseline: Path, *, pid: int)
 def finalise_all(
     runs_dir: Path, *, reason: str = CONTROLLER_GONE, asked: Sequence[str] = ()
 ) -> list[Path]:
-    """Finish all interrupted runs in ``runs_dir``; return their bundles, oldest first.
+    """Finish all interrupted runs in ``runs_dir`` and return their bundles.
 
-    Each gets a bundle with the evidence so far, marked as interrupted, and its stack is removed.
-    Runs on other machines are skipped unless one of their hosts is in ``asked``, which means that
-    its evidence was fetched. Only one process does this at a time, so that no stack is removed
-    during a new run. Bundles of waiting runs get what has arrived since, and are analyzed again.
-    Raises TriageError when a run can't be finished; the next call tries again.
+    The evidence of each run is saved in a bundle that is marked as interrupted. The run's stack is
+    then removed. ``asked`` lists the hosts whose evidence was fetched. A remote run is skipped if
+    none of its hosts is in that list.
+
+    If late evidence has arrived for a waiting run, its bundle is rebuilt and analyzed again.
+
+    A lock lets only one process finish runs at a time, so that no stack is removed during a new
+    run. Raises TriageError if a run cannot be finished. The next call tries again.
     """
     marks = runs_dir / ".pending"
     if not marks.is_dir():
@@ -196,7 +200,7 @@ def finalise_all(
 
 
 def _outdated(paths: RunPaths) -> bool:
-    """Return whether a run's bundle is missing, or hosts have delivered since it was made."""
+    """Return whether a run's bundle is missing or lacks evidence that arrived later."""
     document = read_object(paths.bundle / layout.MANIFEST)
     if document is None:
         return not (paths.bundle / layout.MANIFEST).exists()
@@ -254,8 +258,9 @@ def unfetched(runs_dir: Path) -> list[RunPaths]:
 def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
     """Return the runs that have evidence or a stack on some of these hosts.
 
-    Each has the values for its ``request``, the ``reason`` why it ended early, and whether it was
-    ``interrupted``, so that its stack is still there.
+    Each entry has three keys. ``request`` identifies the run and its stack. ``reason`` says why the
+    run ended early. ``interrupted`` is true if the run is unfinished, which means that its stack
+    has not been removed.
     """
     places = [(p, [x["host"] for x in left_on_hosts(p)]) for p in record.waiting(runs_dir)]
     places += [(paths, record.facts(paths).remote) for paths in record.interrupted(runs_dir)]
@@ -292,7 +297,7 @@ def guard_run(paths: RunPaths, pid: int) -> int:
 
 
 def watch(paths: RunPaths, pid: int) -> None:
-    """Wait until a run is finished, or finish it when process ``pid`` dies before.
+    """Wait until a run is finished. If process ``pid`` dies first, finish the run.
 
     After an interrupt, the process is killed if it doesn't end within HUNG_SECONDS.
     """
@@ -315,9 +320,10 @@ def watch(paths: RunPaths, pid: int) -> None:
 
 
 def fetch_and_finish(paths: RunPaths, log: BinaryIO | None = None) -> None:
-    """Run the teardown of a run with its inventory and options; output goes to ``log`` if given.
+    """Execute the teardown command that was recorded for a run.
 
-    If it fails, the next command tries again. A command in a foreign record is never run.
+    Output goes to ``log``, if given. If the teardown fails, the next wktriage command tries again.
+    For safety, the command is executed only if it was recorded on this machine.
     """
     run = record.facts(paths)
     if (command := run.finish) and record.may_finish(paths, run):

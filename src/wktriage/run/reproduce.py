@@ -43,9 +43,11 @@ class Options(RunOptions, frozen=True):
 def step(
     extra_vars: Mapping[str, Any], bench: Bench, last: Mapping[str, Any], *, dry: bool
 ) -> dict[str, Any]:
-    """Return the run to do, as the result of a task. With that as ``last``, compare both runs.
+    """Return the Ansible task result for the next step of a reproduction.
 
-    Raises UsageError.
+    On the first call, ``last`` is empty and the result describes the run to start. After that run,
+    call the function again with the first result as ``last``. The second call compares the new run
+    with the original. Raises UsageError if the run cannot be repeated.
     """
     options = Options.read(extra_vars)
     bench = bench.with_options(options)
@@ -82,7 +84,8 @@ def step(
 def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
     """Return the extra vars to repeat the run ``old`` on this stack.
 
-    Raises UsageError when the bundle lacks some, or when the user must give node settings.
+    Raises UsageError if the bundle lacks a required value, or if it contains node settings that the
+    user must confirm.
     """
     inputs = _inputs(old)
     revision = codes.built(inputs)

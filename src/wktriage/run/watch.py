@@ -120,9 +120,9 @@ It is at least MIN_LIMIT_SHARE times the scenario's limit, because users do not 
 
 
 class Step(NamedTuple):
-    """A node's activity between two scrapes: sends per second, failed sends, latencies, ...
+    """A node's activity between two metrics scrapes.
 
-    What the node does not export is None, or an empty histogram.
+    If the node does not export a metric, the field is None or an empty histogram.
     """
 
     time: float
@@ -134,7 +134,10 @@ class Step(NamedTuple):
 
 
 class RecentDeliveries:
-    """Accounts for the messages of the last ``seconds``. ``trouble`` says what does not add up."""
+    """Compares the message counters of all nodes over the last ``seconds``.
+
+    ``trouble`` describes the current delivery problem, or is None.
+    """
 
     def __init__(self, nodes: int, seconds: float) -> None:
         self._nodes, self._seconds = nodes, seconds
@@ -145,7 +148,10 @@ class RecentDeliveries:
         self.trouble: str | None = None
 
     def add(self, node: str, counts: NodeCounts) -> None:
-        """Add a scrape's message counts; those of all nodes within a second form one reading."""
+        """Add the message counts from one node's scrape.
+
+        The counts are compared once all nodes have been scraped within a second of each other.
+        """
         with self._lock:
             self._round = {n: c for n, c in self._round.items() if abs(counts.time - c.time) < 1}
             self._round[node] = counts
@@ -199,7 +205,10 @@ class Ring(Evidence):
         return str(folder)
 
     def turn(self) -> None:
-        """Start the next folder. After a failure, only the last one is kept, to free the disk."""
+        """Start a new folder and delete the oldest folders that exceed the size limit.
+
+        After a write error, only the newest completed folder is kept, to free disk space.
+        """
         limit, self.failure = 0 if self.failure else self._limit, None
         full, self._directory = Path(self._directory), self._folder()
         self.close()
@@ -428,7 +437,10 @@ class Watch:
             yield DELIVERIES, text
 
     def _learned(self) -> dict[str, float]:
-        """Return the limits. Those that the user didn't set are learned from quieter minutes."""
+        """Return the alert limit for each signal.
+
+        Limits that the user did not set are derived from earlier minutes without problems.
+        """
         limits = dict(self._limits_asked)
         for signal in limits.keys() - self._request.limits.keys():
             values = sorted(minute.get(signal, 0.0) for minute in self._minutes)
@@ -490,7 +502,10 @@ class Watch:
             points.append((began, min(least, value)))
 
     def _growing(self) -> list[str]:
-        """Return what keeps growing on the nodes, each at most once a day."""
+        """Return a message for each resource whose usage keeps growing on a node.
+
+        Each resource is reported at most once a day per node.
+        """
         found = []
         for node in self._run.nodes:
             key, name = f"node{node['id']}", node["name"]
@@ -564,7 +579,10 @@ class Watch:
 
 
 def serious(subject: str) -> int:
-    """Return 2 for a node in trouble, 1 for failed sends or deliveries, and 0 for slow ones."""
+    """Return the severity of a problem.
+
+    A node failure has severity 2, failed sends or deliveries have 1, and high latency has 0.
+    """
     return {ERRORS: 1, DELIVERIES: 1, **dict.fromkeys(TIMED.values(), 0)}.get(subject, 2)
 
 
@@ -576,10 +594,13 @@ class Problems:
         self._times: dict[str, tuple[float, float]] = {}
 
     def new(self, subjects: Collection[str], now: float) -> list[str]:
-        """Return the new ones of the nodes and signals that are in trouble ``now`` (seconds).
+        """Return the subjects that count as new problems.
 
-        A problem is over after a minute without it. It explains less serious ones only in its first
-        minute, so that a node that stays down hides nothing.
+        ``subjects`` lists the nodes and signals that have a problem at time ``now``, in seconds. A
+        problem ends when it has not been seen for a minute.
+
+        A problem suppresses alerts about its likely consequences, but only during its first minute.
+        Otherwise, a node that stays down would hide later problems.
         """
         self._times = {s: times for s, times in self._times.items() if now - times[1] < MINUTE}
         new = []
@@ -592,16 +613,18 @@ class Problems:
 
 
 def is_new(subject: str, lately: Collection[str]) -> bool:
-    """Return whether a node or signal in trouble is a new problem, after those of the last minute.
+    """Return whether a problem with a node or signal deserves its own alert.
 
-    Failed or slow messages may be part of the last problem, unless that was less serious.
+    ``lately`` lists the problems that began in the last minute. The failure of another node always
+    counts as new. Failed or slow messages can be a consequence of an earlier problem, so they count
+    only if they are more severe than every problem in ``lately``.
     """
     worst = max(map(serious, lately), default=-1)
     return subject not in lately and (serious(subject) == 2 or serious(subject) > worst)
 
 
 def _signals(steps: Collection[Step]) -> dict[str, float]:
-    """Return the signals with limits over several steps, as far as they are known."""
+    """Return the error count and the send latencies across ``steps``, omitting unknown values."""
     took = sum((step.took for step in steps), prom.EMPTY)
     waited = sum((step.waited for step in steps), prom.EMPTY)
     seen = {signal: figure(name, took, waited) for name, signal in TIMED.items()}

@@ -117,7 +117,7 @@ class Bisect(Search[Options]):
 
 
 def _check_good(case: Case, expect: str | None) -> None:
-    """Refuse after the good commit's first run, if that misses the expectation."""
+    """Raise UsageError if the good commit's first run does not meet the expectation."""
     series = comparison_series(*case.document.request.commits, expect)
     counted = case.document.series(series).counted
     if expect and len(counted) == 1:
@@ -138,7 +138,10 @@ def _fails(case: Case, compared: Comparison, side: Side) -> bool:
 
 
 def _clearest(case: Case, whole: Comparison) -> Effect | None:
-    """Return the cost in which good and bad differ most clearly; None if one of them fails."""
+    """Return the cost that differs most clearly between the good and the bad commit.
+
+    Returns None if most runs of either commit failed, or if no deciding cost changed.
+    """
     if any(_fails(case, whole, side) for side in Side):
         return None
     moved = (row.effect for row in whole.rows if row.decides and row.change == whole.result.outcome)
@@ -148,7 +151,8 @@ def _clearest(case: Case, whole: Comparison) -> Effect | None:
 def _like_bad(case: Case, compared: Comparison, whole: Comparison) -> bool | None:
     """Return whether a commit behaves like the bad commit, or None if that is unclear.
 
-    It does if it fails or passes in the same way, or shows over half of the change in cost.
+    If the good and the bad commit differ in a cost, the commit must show more than half of that
+    difference. Otherwise it must fail or pass as the bad commit does.
     """
     if compared.result.outcome in ("not_measured", "flaky"):
         return None
@@ -197,10 +201,13 @@ def _narrowed(
 
 
 def _between(repository: Path, good: str, bad: str) -> dict[str, str]:
-    """Return the commits after the good one, up to and including the bad one.
+    """Return the commits after the good commit, up to and including the bad commit.
 
-    Each is mapped to the commit to blame if it is the first bad one: itself if the good commit is
-    older, else its successor. Empty when neither is an ancestor of the other.
+    Each key is a commit's hash. The value names the commit to blame if the key is the first commit
+    that behaves badly. Normally both are the same commit. If the good commit is the newer one, the
+    search goes back in time, so the next newer commit is blamed.
+
+    The result is empty if neither commit is an ancestor of the other.
     """
     if git.is_ancestor(repository, good, bad):
         return {commit.hash: str(commit) for commit in git.commits(repository, good, bad)}

@@ -50,7 +50,10 @@ class ExperimentSearch(Search[Options]):
         return experiment.supporting(case.document.series(experiment_series(self._current(case))))
 
     def keep(self, case: Case, answer: Answer | None) -> None:
-        """Link the control run's report to the case, once the experiment has ended."""
+        """Update the control run's HTML report so that it links to this case.
+
+        Nothing happens while the experiment is still running (``answer`` is None).
+        """
         if answer is not None:
             control = case.experiments[self._current(case) - 1].registration.control
             case_page.link(case, control.open(self.bench.runs_dir).root, self.bench.runs_dir)

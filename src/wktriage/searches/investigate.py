@@ -90,15 +90,20 @@ class Options(search.ComparisonOptions, frozen=True):
         return tuple(name for name in MAY_CHANGE if name in names)
 
     def stored(self) -> dict[str, Any]:
-        """Return the options to keep in a case: without its id, the budget and secrets."""
+        """Return the options to save in a case.
+
+        The case's id, the cases directory, the time budget and all secrets are left out.
+        """
         kept = replace(self, run=self.public_run, budget=BUDGET, case=None, cases_dir=None)
         document: dict[str, Any] = msgspec.to_builtins(kept)
         return document
 
     def after(self, earlier: Mapping[str, Any]) -> Options:
-        """Return the ``earlier`` options, from :meth:`stored`, updated with these.
+        """Merge a case's saved options with the options of the current command.
 
-        Raises UsageError if one that was left out as a secret is not given again.
+        ``earlier`` holds the saved options, as returned by :meth:`stored`. The current options take
+        precedence. A case does not save secret values, so the user must pass them again. Raises
+        UsageError if such a value is missing.
         """
         now: dict[str, Any] = msgspec.to_builtins(self)
         run = {**earlier.get("run", {}), **self.run}
@@ -265,7 +270,10 @@ class Investigate(Search[Options]):
         return _isolated(case, test)
 
     def _experiment(self, case: Case, control: Bundle, only: Collection[str] = ()) -> Plan | Answer:
-        """Continue the last experiment, or start one for the next cause: any, or ``only`` these."""
+        """Continue the last experiment, or start an experiment for the next possible cause.
+
+        If ``only`` is not empty, a new experiment must change one of the variables in ``only``.
+        """
         repeats = self.options.repeats or REPEATS
         while number := len(case.experiments):
             last = experiment.step(case, number, self.bench)
@@ -361,10 +369,11 @@ def _tried(case: Case, candidate: Proposal | Part) -> bool:
 
 
 def _candidates(control: Bundle) -> list[tuple[str | None, float, Proposal | Part]]:
-    """Return what to try as (kind, likelihood, change), in this order.
+    """Return the changes to try, as sorted (kind, likelihood, change) tuples.
 
-    Kinds have the order of MAY_CHANGE, followed by None, which only a person can do. Within a kind,
-    the likeliest comes first. Isolating the parts of mixed traffic precedes other workload changes.
+    The kinds are sorted as in ``MAY_CHANGE``. Changes that only a person can make have the kind
+    None and come last. Within a kind, the likeliest cause comes first. Running each part of mixed
+    traffic alone comes before other workload changes.
     """
     found: list[tuple[str | None, float, Proposal | Part]]
     found = [(WORKLOAD, 1.0, part) for part in parts(control)]

@@ -117,7 +117,10 @@ class Scale(Search[Options]):
         return None if dry else Case.create(options.cases, question, subject, options.case)
 
     def _run(self) -> dict[str, Any]:
-        """Return the user's variables. A build command builds the working tree, or ``code``."""
+        """Return the user's extra vars, with ``code`` resolved to a commit.
+
+        If the user passed a build command but no ``code``, the working tree is used.
+        """
         run = dict(self.options.run)
         if codes.COMMAND in run or codes.CODE in run:
             run[codes.CODE] = self.bench.code(run.get(codes.CODE) or git.WORKING_TREE).commit

@@ -107,9 +107,10 @@ class VerifyFix(Search[Options]):
         return case
 
     def step(self, case: Case) -> Plan | Answer:
-        """Return the next trial that verifies the fix, or the answer; the first failure ends it.
+        """Return the next trial that verifies the fix, or the answer.
 
-        Raises BuildError for a ref that doesn't build.
+        The verification ends as soon as a check fails. Raises BuildError if a revision does not
+        build.
         """
         before, base, fix = self._refs(case)
         if problem := self._test(case, before, base, fix):
@@ -179,7 +180,10 @@ class VerifyFix(Search[Options]):
         return before, self.bench.code(self.options.base or before.commit).commit, fix
 
     def _test(self, case: Case, before: TestRun, base: str, fix: str) -> str | None:
-        """Return why test and diff don't prove the fix; None if they do."""
+        """Run the regression test on the fix, and inspect the fix's diff.
+
+        Returns a description of the first problem, or None if there is no problem.
+        """
         repository = Path(self.bench.code(fix).repository)
         after = (
             case.read_evidence(FIX_TEST, TestRun) if written_here(case.evidence(FIX_TEST)) else None
@@ -199,7 +203,10 @@ class VerifyFix(Search[Options]):
         return semantics_problem(diff.decode("utf-8", "replace"))
 
     def _fit(self, case: Case, growth: Growth, fix: str) -> Plan | Answer:
-        """Run the fix at the sizes of the case's fit: the finding must be gone, and no new one."""
+        """Return the next run of the fix at the sizes that ``scale`` used, or the answer.
+
+        The fix passes if the finding is gone and the growth has not moved to other code.
+        """
         test = case.document.growth_test
         if test is None or case.document.proven is None:
             return _no(
@@ -266,7 +273,11 @@ class VerifyFix(Search[Options]):
 
 
 def _unmeasured(case: Case, base: str, fix: str) -> Answer | None:
-    """Return the answer if a comparison of costs lacks a latency although the load allows one."""
+    """Return a "not measured" answer if the p99 or the delivery time was not compared.
+
+    Returns None if nothing is missing, or if the message rate is too low to measure these
+    latencies.
+    """
     if (compared := case.compared(comparison_series(base, fix, None))) is None:
         return None
     pairs = case.document.series(compared.series).pairs

@@ -31,12 +31,13 @@ UNDECLARED = (
 class Site:
     """Where the stack of a run is, and what is known about its hosts.
 
-    ``work_dir`` is the run's work directory on the controller, ``hosts`` are inventory names,
-    and ``sim_env`` has the simulator's variables.
+    ``work_dir`` is the run's work directory on the controller. ``hosts`` lists inventory names.
+    ``sim_env`` contains the simulator's environment variables. ``reports`` maps each host to the
+    results of its Ansible modules.
 
-    ``reports`` has what modules returned on each host, and ``templates`` the texts of the user's
-    own templates for the Compose override and the preset. ``sources`` names the templates of a
-    ``node`` and of the ``sim``, so that a verdict can say which file to correct.
+    ``templates`` contains the text of the user's templates for the Compose override and the preset.
+    ``sources`` maps ``node`` and ``sim`` to their configuration templates, so that a verdict can
+    say which file to correct.
     """
 
     work_dir: Path
@@ -51,9 +52,10 @@ class Site:
         return self.work_dir / "config" / process
 
     def config_sha256(self, settings: Mapping[str, Mapping[str, Any]]) -> str:
-        """Return a hash of the settings of all nodes, by name, and of the user's templates.
+        """Return a hash of the node settings and the user's templates.
 
-        Secrets are left out, since a password could be guessed from the hash.
+        ``settings`` maps each node name to its settings. Secrets are left out, because a password
+        could be guessed from the hash.
         """
         total = hashlib.sha256()
         for name in sorted(settings):
@@ -73,11 +75,14 @@ class Findings:
     _of_hosts: dict[tuple[type, str], list[str]] = field(default_factory=dict)
 
     def add(self, host: str, found: TriageError | str) -> None:
-        """Add an error or warning of a host. Hosts with the same one will share a line."""
+        """Add an error or a warning for a host. Identical messages are later merged into a line."""
         self._of_hosts.setdefault((type(found), str(found)), []).append(host)
 
     def settle(self) -> None:
-        """Add the hosts' errors and warnings. If there are errors, raises them as one."""
+        """Move the messages of all hosts into ``errors`` and ``warnings``.
+
+        If there are any errors, a single exception is raised that lists all of them.
+        """
         for (kind, text), hosts in self._of_hosts.items():
             message = f"{', '.join(hosts)}: {text}"
             if issubclass(kind, TriageError):
@@ -90,7 +95,10 @@ class Findings:
 
 
 def held_ports(holders: Mapping[str, str]) -> Iterator[str]:
-    """Yield a line such as ``ports 1, 2 are held by X`` for each holder, given holders by port."""
+    """Yield a line such as ``ports 1, 2 are held by X`` for each process or container.
+
+    ``holders`` maps each port to a description of what is using it.
+    """
     for who in dict.fromkeys(holders.values()):
         ports = [port for port, holder in holders.items() if holder == who]
         are = "port {} is" if len(ports) == 1 else "ports {} are"
@@ -98,7 +106,7 @@ def held_ports(holders: Mapping[str, str]) -> Iterator[str]:
 
 
 def shifted(port: int, offset: int) -> int:
-    """Return a host port after ``port_offset``. Raises UsageError if there is no such port."""
+    """Add ``offset`` to a port. Raises UsageError if the result exceeds the highest port."""
     if port + offset > MAX_PORT:
         raise UsageError(
             f"port_offset={offset} moves port {port} beyond {MAX_PORT}. Use a smaller offset."
@@ -228,10 +236,12 @@ class Driver(ABC):
         return {}
 
     def opens_window_at_once(self, request: Request) -> bool:
-        """Return whether the window opens when the warm-up ends, or 10 s later with the counters.
+        """Return whether the measurement window opens as soon as the warm-up ends.
 
-        An attached cluster has no warm-up. Coverage counters cover the whole life of a node, so a
-        run with counters includes these 10 s in its measurement.
+        Otherwise, the window opens when the load's message counters first change, which takes the
+        simulator 10 s. An attached cluster has no warm-up, so the result is False. It is also False
+        for a simulator run with Go coverage counters. They cover the whole life of a node, so these
+        10 s are still measured.
         """
         return not self.attached and (request.load is not None or not request.counters)
 
@@ -255,13 +265,13 @@ class Driver(ABC):
         )
 
     def unbuilt(self, code: Code) -> str | None:
-        """Return what is missing in a build for a run, or None."""
+        """Return a message that says why the build cannot run, or None if it is ready."""
         return "this driver can't run builds"
 
     def recall(self, original: Bundle, inputs: Mapping[str, Any]) -> dict[str, Any]:
-        """Return further extra vars that a run with these fingerprint inputs needs.
+        """Return the driver-specific extra vars for a run with these fingerprint inputs.
 
-        ``original`` is the run that it repeats or varies. Raises UsageError if the stack
-        can't do such a run.
+        ``original`` is the bundle of the run to repeat or vary. Raises UsageError if the stack does
+        not support the run.
         """
         return {}

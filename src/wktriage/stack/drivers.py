@@ -19,7 +19,7 @@ def names() -> list[str]:
 
 
 def exists(name: str | None) -> bool:
-    """Return whether there is such a driver; a damaged record may name any."""
+    """Return whether a driver with this name exists."""
     return name in names()
 
 

@@ -68,7 +68,8 @@ class Host:
     def act(self, verb: str, members: Sequence[Member]) -> None:
         """Apply a verb to all members at the same time.
 
-        It is a verb of the topology, or ``disconnect`` or ``reconnect`` for containers.
+        ``verb`` names a command in the topology, such as ``stop``. Containers also support
+        ``disconnect`` and ``reconnect``.
         """
         commands = [command for member in members for command in self._commands(verb, member)]
         if len(commands) == 1:

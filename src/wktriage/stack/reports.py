@@ -39,12 +39,12 @@ class Container(Declared, frozen=True):
         return None
 
     def as_node(self, number: int, host: str, url: str, data: str | None, logs: str | None) -> Node:
-        """Return its entry in the topology, given the directories of data and logs on the host."""
+        """Return this container as a topology node. ``data`` and ``logs`` are host paths."""
         verbs = container_verbs(self.id)
         return Node(self.service, number, host, url, self._handle(), data, logs, verbs)
 
     def as_sim(self, host: str, url: str) -> Sim:
-        """Return its entry in the topology, given the URL of the simulator's API."""
+        """Return this container as the topology's simulator. ``url`` is the address of its API."""
         verbs = container_verbs(self.id)
         return Sim(self.service, host, f"{url}/status", self._handle(), verbs=verbs)
 

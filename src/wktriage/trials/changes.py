@@ -35,9 +35,10 @@ def publish(
     rows: Sequence[SignalChange],
     runs_dir: Path,
 ) -> tuple[SignalChange, ...]:
-    """Write the comment, its JSON and the page of differences; return the rows with functions.
+    """Write the pull request comment, its JSON version and the HTML report of differences.
 
-    ``method`` says what was compared, and how. Without ``pairs``, no profile is read. Raises
+    Returns ``rows``, with the responsible functions added to the signals that changed. ``method``
+    describes how the comparison was made. If ``pairs`` is empty, no profile is read. Raises
     TamperedError for an edited bundle.
     """
     last = None
@@ -71,7 +72,7 @@ def record_waits(case: Case, series: str, runs_dir: Path) -> None:
 
 
 def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
-    """Return a line for each function that changed in the first pairs, before they decide.
+    """Return interim results that name the functions whose cost changed in the runs so far.
 
     Raises TamperedError for an edited bundle.
     """
@@ -80,7 +81,7 @@ def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
 
 
 def _opened(run: Run, runs_dir: Path) -> Bundle:
-    """Open a run, with the profiles and traces that this process has already read of it."""
+    """Open a run's bundle, and reuse any profiles and traces that are already in memory."""
     return open_cached(run.bundle.unchanged(runs_dir).root)
 
 
@@ -96,10 +97,11 @@ def _compared(pairs: Pairs, runs_dir: Path) -> Compared:
 
 
 def _functions(row: SignalChange, compared: Compared) -> tuple[str, ...]:
-    """Return the functions that changed in the direction of a signal, by no more than it did.
+    """Describe the functions whose cost changed in the same direction as a signal.
 
-    Signals such as calls or commits have no profile of their own. For these, the functions whose
-    CPU time or allocations changed are returned instead.
+    The reported amounts are limited to the signal's own change. Some signals, such as the number of
+    calls or commits, have no profile. For such a signal, changes in other costs such as CPU time or
+    allocations are reported instead.
     """
     whole = abs((row.effect.shift or 0.0) * fmean(known(row.effect.control) or [0.0]))
     whole *= -1 if row.change == "better" else 1

@@ -34,9 +34,11 @@ SHARED = frozenset({"storage_commit", "host"})
 
 
 def on_second_stack(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the extra vars of a run, moved to the second stack.
+    """Return a run's extra vars with the project, data root and ports of the second stack.
 
-    Raises UsageError, and BuildError: its binaries are part of what is checked, so they are built.
+    If the run names a revision, that revision is built first, because validation needs the
+    binaries. Raises BuildError if the build fails, and UsageError if the run is invalid or cannot
+    run in parallel.
     """
     if ref := values.get(codes.CODE):
         bench.build(str(ref), counters=bool(values.get("counters")))

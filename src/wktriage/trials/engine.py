@@ -117,7 +117,11 @@ def schedule(case: Case, plan: Plan, bench: Bench) -> tuple[Trial, list[dict[str
 
 
 def trial_seconds(case: Case, bench: Bench, values: Mapping[str, Any]) -> float:
-    """Return how long the case's latest run took, or else the estimate for these extra vars."""
+    """Estimate how many seconds the next trial will take.
+
+    The estimate is based on the case's latest run. If no run's duration is known, the estimate is
+    computed from the extra vars in ``values``.
+    """
     for name in reversed([reference.bundle_id for reference in case.bundles()]):
         manifest = read_object(bench.runs_dir / name / "manifest.json") or {}
         began, ended = parse_time(name.partition("-")[0]), parse_time(manifest.get("created"))
@@ -166,10 +170,10 @@ def adopt(case: Case, series: str, title: str, bundle: Bundle, verdict: Verdict)
 
 
 def adopt_recording(case: Case, plan: Plan, bench: Bench) -> bool:
-    """Add the run of a plan to the case if the stack has it recorded; return whether it has.
+    """Add a recording of the planned run to the case, and return whether a recording exists.
 
-    Replaying the recording would take minutes, and the recorded work would not match the duration
-    of the replay.
+    The recording is used directly because a replay would take minutes. The recorded work would also
+    not match the duration of the replay.
     """
     request = bench.check(next(iter(plan.runs.values())), built=False)
     if recording := drivers.named(bench.driver).recording(request):
@@ -249,9 +253,10 @@ def check_inputs(
     snapshot: Snapshot | None = None,
     varied: Sequence[str] = (),
 ) -> None:
-    """Raise TamperedError unless a run differs from the reference in this variable alone.
+    """Raise TamperedError if the inputs of ``run`` are not as planned.
 
-    The ``varied`` inputs may differ, too.
+    The run must differ from ``reference`` in ``variable``, if one is given. The inputs in
+    ``varied`` are allowed to differ. All other inputs must match.
     """
     then, now = fingerprint_of(reference), fingerprint_of(run)
     paths = [path for path in fingerprint.compare(then, now) if path not in varied]
@@ -284,10 +289,10 @@ def disturbance(disturbed_if: Iterable[str], run: SignalSet) -> str | None:
 
 
 def snapshot(values: Mapping[str, Any], name: str, bench: Bench) -> Snapshot:
-    """Save the stack's data, so that every run of a series on old data can start with the same.
+    """Save the cluster's data, so that every run of a series can start with the same data.
 
-    ``values`` are the extra vars of such a run; a snapshot that they name is used as it is. Raises
-    UsageError if the stack can't keep one.
+    ``values`` holds the extra vars of one run of the series. If ``values`` names an existing
+    snapshot, that snapshot is reused. Raises UsageError if the stack does not support snapshots.
     """
     driver, values = drivers.named(bench.driver), dict(values)
     if not driver.keeps_snapshots:

@@ -104,9 +104,9 @@ class Search(ABC, Generic[OptionsT]):
 
     @abstractmethod
     def begin(self, *, dry: bool) -> Case | None:
-        """Check the options, and find or create the case; ``dry`` writes nothing.
+        """Validate the options, and find or create the case.
 
-        Raises UsageError.
+        If ``dry`` is true, nothing is written. Raises UsageError.
         """
 
     def open_case(
@@ -138,7 +138,7 @@ class Search(ABC, Generic[OptionsT]):
         return case.document.counted.runs
 
     def keep(self, case: Case, answer: Answer | None) -> None:
-        """Write the answer into the case; None while trials are due."""
+        """Save the answer in the case. ``answer`` is None while the search needs more trials."""
         case.save(answer=answer)
 
     def exit_code(self, answer: Answer) -> int | None:

@@ -103,14 +103,15 @@ def _lacks_evidence(verdict: Verdict) -> bool:
 
 
 def first(runs: Iterable[Run]) -> str | None:
-    """Return a sentence about the first of these runs that has a flaw; None if none has."""
+    """Return a sentence that describes the first invalid run, or None if all runs are valid."""
     return next((f"Run {run.bundle.bundle_id} {run.flaw.text}." for run in runs if run.flaw), None)
 
 
 def checked(answer: Answer, supporting: Iterable[Run], trials: Iterable[Trial]) -> Answer:
-    """Replace an answer with "no answer" if a run that it rests on crashed or had errors.
+    """Return the answer, or "No answer" if any run in ``supporting`` is invalid.
 
-    Those runs are the ``supporting`` ones. Flaws of other runs are only mentioned.
+    Other invalid runs in ``trials`` do not change the outcome. They are mentioned in the answer's
+    details.
     """
     if why := first(supporting):
         then = "Inspect that run with `wktriage open`, and start again with a new --case <id>."

@@ -23,8 +23,9 @@ _SHIPPED = frozenset({"", "not set", "shipped", "default", "none", "unset"})
 def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
     """Return the change of ``name`` from its value in the control's ``inputs`` to ``value``.
 
-    ``name`` is a knob or an environment variable of the nodes; the value of ``code`` is a commit.
-    Raises UsageError for an unknown name, a value out of range, and one that changes nothing.
+    ``name`` is a knob or an environment variable of the nodes. If ``name`` is "code", ``value`` is
+    a commit. Raises UsageError if the name is unknown, if the value is invalid, or if the control
+    already has that value.
     """
     knob = knob_of(name)
     text = str(value).strip()

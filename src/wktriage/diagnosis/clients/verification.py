@@ -22,7 +22,11 @@ NOT_REQUESTED = "the verifying client did not run"
 
 @dataclass(frozen=True)
 class Fault:
-    """The recorded steps of a requested fault. The step at index ``n`` is on line ``n + 1``."""
+    """A fault that the user requested, and the recorded steps that injected and repaired it.
+
+    ``steps`` keeps the order of the recorded file, so a citation of ``steps[n]`` points to line ``n
+    + 1``.
+    """
 
     kind: str
     steps: Sequence[FaultEvent]

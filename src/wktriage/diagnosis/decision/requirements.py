@@ -71,7 +71,11 @@ _ONLY_OURS = (*RECORD, "clocks.json", "redaction.json")
 
 
 def kind_of(bundle: Bundle) -> InputKind:
-    """Return the source of a run's evidence. The default is "own_stack"."""
+    """Return the kind of input that a bundle holds, which determines the required checks.
+
+    If no other kind matches, the result is "own_stack", which means that wktriage started the
+    cluster itself.
+    """
     hosts = {node.host for node in bundle.topology.nodes}
     if (fault := requested_fault(bundle)) and fault.took_effect:
         return "fault"

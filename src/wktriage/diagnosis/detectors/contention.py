@@ -27,7 +27,11 @@ _RELEASES = ("Unlock", "unlock", "unlockSlow", "_LostContendedRuntimeLock")
 
 
 class Contended(Fact, frozen=True):
-    """The ``seconds`` that goroutines waited at this line, or for a lock that it ``holds``."""
+    """The fact that a line delayed goroutines for a total of ``seconds``.
+
+    If ``holds`` is true, the line released a lock that other goroutines waited for. Otherwise, the
+    goroutines waited at the line itself.
+    """
 
     seconds: float
     holds: bool
@@ -52,7 +56,10 @@ def find(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _is_of_mutexes(source: Source) -> bool:
-    """Tell the two profiles apart by their stacks, since they have the same sample types."""
+    """Return whether a profile is a mutex profile rather than a block profile.
+
+    Both kinds have the same sample types, so this function looks for an unlock call in the stacks.
+    """
     innermost = (frame for stack in source.profile.stacks for frame in stack.frames[:1])
     return any(frame.function.endswith(_RELEASES) and not frame.own for frame in innermost)
 

@@ -94,10 +94,12 @@ def _table_findings(bundle: Bundle, file: str) -> Iterator[Finding]:
 
 
 def _consumers(cost: ClusterProfile, allocated: ClusterProfile) -> list[Consumer]:
-    """Return the cost of each function, including its callees unless one of these dominates it.
+    """Return the cost of each function in a profile.
 
-    The garbage collector's CPU time is charged to the function that forces collections, or else to
-    those that allocate.
+    A function's cost includes its callees, unless a single callee dominates that cost.
+
+    If a function forces garbage collections, it is charged with the collector's CPU time.
+    Otherwise, that time is divided among the functions that allocate memory.
     """
     spread = {
         name: consumer
@@ -134,10 +136,11 @@ def _caller(evidence: Evidence, cost: ClusterProfile, callee: Finding) -> Iterat
 
 
 def _grouped(functions: list[Consumer]) -> list[tuple[Consumer, list[Consumer]]]:
-    """Return pairs of a function and the sibling methods whose cost is added to it, largest first.
+    """Group the methods of each type, and return the groups in descending order of cost.
 
-    Three or more methods of a type are one group if none has half of their sum. All other functions
-    get an empty list.
+    Each group is a pair of the most expensive method and a list of the other methods. Methods are
+    only grouped if there are at least three and each causes less than half of their total cost. Any
+    other function is paired with an empty list.
     """
     by_type = defaultdict(list)
     groups: list[tuple[Consumer, list[Consumer]]] = []

@@ -59,7 +59,10 @@ class Repeated(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield a finding for each line that crashed or raced: fatal ones first, then the earliest."""
+    """Yield a finding for each line that caused a crash or a data race.
+
+    Fatal crashes come first, and crashes without a known line come last.
+    """
     bundle = evidence.bundle
     by_line: dict[str, dict[str, list[Crash]]] = defaultdict(lambda: defaultdict(list))
     for node in bundle.nodes:

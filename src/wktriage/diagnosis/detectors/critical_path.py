@@ -34,9 +34,10 @@ _KINDS: Mapping[PieceKind, Kind] = {
 
 
 class OnPath(Fact, frozen=True):
-    """The fact that messages wait at a line on their critical path, ``now`` and ``before``.
+    """The fact that messages wait at a line on their critical path.
 
-    Both are seconds or a number of waits, as ``measure`` says. ``before`` needs a reference run.
+    ``now`` is the value in this run. ``before`` is the value in the reference run, or None if the
+    wait was not compared. ``measure`` says whether the values are seconds or numbers of waits.
     """
 
     journey: Journey
@@ -47,11 +48,13 @@ class OnPath(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield the waits that grew since the reference, and the largest timers, locks and queues.
+    """Yield findings for the lines at which messages wait in the execution traces.
 
-    Waits that grew are only reported if the reference may have different code. The largest waits
-    are reported if the traces explain the run's latency, or if they are standalone traces without a
-    reference.
+    First come the waits that have grown since the reference run. They are skipped if both runs are
+    known to use the same code.
+
+    Then come the largest waits for timers, locks and queues. They are reported if the traces
+    explain the run's latency. They are also reported for standalone traces that have no reference.
     """
     paths, compared = evidence.paths, evidence.compared
     if paths is None:

@@ -97,9 +97,11 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
 
 
 def _in_standalone_logs(bundle: Bundle) -> Iterator[Finding]:
-    """Yield the messages that announce a problem, each with its share of the lines of its level.
+    """Yield findings for the messages in standalone logs that report a problem.
 
-    Only a known error at the top of the list has a gain, so the others keep their order.
+    A finding's share is relative to all problem lines with the same log level. Only the first
+    message can have a gain, and only if it has a known remedy. Ranking by gain therefore preserves
+    the order of the messages.
     """
     messages = [message for message in log_messages.distinct(bundle) if message.is_problem]
     lines: Counter[str] = Counter()

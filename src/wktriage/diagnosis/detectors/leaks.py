@@ -25,7 +25,7 @@ MIN_FINAL_SPEED_SHARE = 0.4
 """Growth has levelled off if it ends at less than this share of its mean speed."""
 
 LEAK_TREND = Trend(parts=4, last_step=MIN_FINAL_SPEED_SHARE)
-"""A window has only about a dozen samples."""
+"""The trend test for leaks. It uses only four parts, because a window has about a dozen samples."""
 
 SHORTEST_LEAK_S = 15.0
 """The minimum duration of growth for a leak, in seconds. Timeouts keep work alive for up to 10
@@ -224,11 +224,11 @@ def _heap(evidence: Evidence, nodes: list[str], seconds: float) -> Iterator[Find
 
 
 def _on_all_nodes(heaps: Mapping[str, Sequence[Source]], evidence: Evidence) -> Iterator[Consumer]:
-    """Yield the functions whose live heap grew beyond noise in the sum of all nodes.
+    """Yield the functions whose live heap, summed over all nodes, grew by more than noise.
 
-    This finds leaks that are too small to show on a single node. They must keep
-    ``MIN_BYTES_PER_MESSAGE`` and go on growing after the window. None are found while messages are
-    slow.
+    The sum reveals leaks that are too small to show on a single node. A function must retain at
+    least ``MIN_BYTES_PER_MESSAGE``, and its memory must keep growing after the window. Nothing is
+    reported while messages are slow, because waiting messages also hold memory.
     """
     whole = {node: taken for node, taken in heaps.items() if len(taken) == 3}
     start = consumers.by_function({node: taken[0].profile.stacks for node, taken in whole.items()})
@@ -265,9 +265,10 @@ def _by_profiles(heaps: Mapping[str, Sequence[Source]]) -> Iterator[tuple[Consum
 def _by_metrics(
     heaps: Sequence[Source], in_use: Sequence[float], seconds: float
 ) -> Iterator[tuple[Consumer, float]]:
-    """Yield the function that holds most of a heap which at least doubled in the window.
+    """Yield the function that holds most of a growing heap, and its growth in bytes per second.
 
-    Less than that may be garbage: Go lets the heap double between two collections.
+    The heap must at least double in the window. Smaller growth may be garbage, because Go lets the
+    heap double between two collections.
     """
     if heaps and LEAK_TREND.growth([*enumerate(in_use)]) and in_use[-1] >= 2 * in_use[0]:
         last = heaps[-1].profile

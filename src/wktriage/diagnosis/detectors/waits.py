@@ -126,7 +126,10 @@ class MayBeStuck(Fact, frozen=True):
 
 
 class MayHoldItself(Fact, frozen=True):
-    """The goroutine came through ``frame``, a method of the same type, which may hold the lock."""
+    """The fact that a goroutine may be waiting for a lock that it already holds.
+
+    ``frame`` is a caller that may have taken the lock, because it is a method of the same type.
+    """
 
     frame: Frame
 
@@ -291,9 +294,10 @@ class _Waits:
         return None
 
     def measure(self, site: CallSite) -> Finding:
-        """Return the finding for a call site: its wait per message, and any lock's holder.
+        """Return a finding that says how long a message waits at a call site.
 
-        It has no gain if the site is only a victim of that holder, or of another wait.
+        If the site waits for a lock whose holder was found, the finding names the holder. The
+        finding has no gain if the holder or another wait is to blame for the delay.
         """
         holder = self._holder_of(site)
         finding = self._measure(site, holder)
@@ -402,9 +406,10 @@ class _Waits:
         return Waited(waiters[0].activity, _goroutines_at(waiters), delivers, whole)
 
     def _as_deadlock(self, finding: Finding, site: CallSite) -> Finding:
-        """Mark the finding of a lock without visible holder as stuck, if its waiters never leave.
+        """Mark a finding as stuck if work queues up and the goroutines never get their lock.
 
-        With a single dump and one waiter, it is only marked as possibly stuck.
+        This method is for locks whose holder was not found. If there is only one dump with one
+        waiting goroutine, the finding is marked as possibly stuck.
         """
         if self.queued and (proof := _stuck(site, self.evidence)):
             stuck = Stuck(sum(counts[-1] for counts in site.counts.values()))
@@ -516,7 +521,10 @@ def _lone_waiter(site: CallSite) -> bool:
 
 
 def _never_leave(site: CallSite, samples: int) -> bool:
-    """Return whether a node's goroutines stayed here, without a decrease, in the last samples."""
+    """Return whether goroutines stayed at a site until the last sample of some node.
+
+    Their number must be above zero and must never fall during the last ``samples`` samples.
+    """
     endings = (list(takewhile(bool, reversed(counts))) for counts in site.counts.values())
     return any(len(last) >= samples and last == sorted(last, reverse=True) for last in endings)
 

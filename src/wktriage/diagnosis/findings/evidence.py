@@ -204,13 +204,17 @@ def call_sites(bundle: Bundle) -> list[CallSite]:
 
 
 def cite_function(bundle: Bundle, files: Iterable[str], frame: Frame) -> tuple[Citation, ...]:
-    """Cite a function in binary profiles, which have no lines."""
+    """Return citations of a function by name, because binary profiles have no line numbers."""
     readable = [file for file in dict.fromkeys(files) if bundle.sha256(file)]
     return tuple(bundle.cite(file, excerpt=frame.function) for file in readable[:MAX_CITATIONS])
 
 
 def cite_goroutines(bundle: Bundle, site: CallSite) -> tuple[Citation, ...]:
-    """Cite a goroutine at this line in a text dump, and the samples with most of them."""
+    """Return citations that show goroutines waiting at a call site.
+
+    A line of a text dump comes first, if available. For binary profiles, a node's sample with the
+    most goroutines at the site is cited.
+    """
     nodes, lines, files = profiles.read(bundle), list[Citation](), list[str]()
     for node in sorted(site.counts, key=lambda node: -site.nodes[node])[: MAX_CITATIONS - 1]:
         counts, recorded = site.counts[node], nodes[node]

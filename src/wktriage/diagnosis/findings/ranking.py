@@ -96,7 +96,7 @@ def _is_sampled(first: Finding, finding: Finding) -> bool:
 def listed(findings: Sequence[Finding], cause: Finding | None) -> list[Finding]:
     """Return the cause, then the first few ranked findings of each kind.
 
-    Those without a proof need a share of ``MIN_LISTED_SHARE``.
+    A finding that has no proof is only listed if its share is at least ``MIN_LISTED_SHARE``.
     """
     kept, kinds = [cause] if cause else [], Counter([cause.kind] if cause else [])
     for finding in findings:

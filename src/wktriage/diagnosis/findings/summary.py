@@ -257,9 +257,10 @@ def carried(bundle: Bundle, file: str = REFERENCE) -> Summary | None:
 
 
 def paths_with_reference(bundle: Bundle, reference: Bundle | None) -> TracedPair | None:
-    """Return the critical paths of a bundle and its reference, or None without traces.
+    """Return the critical paths of a run, paired with the paths of its reference run.
 
-    If ``reference`` is None, the reference summary stored in the bundle is used.
+    The result is None if ``bundle`` has no execution traces. If the caller passes no ``reference``,
+    the reference paths come from the summary that ``bundle`` stores, if it has such a summary.
     """
     if not bundle.execution_traces:
         return None

@@ -99,7 +99,7 @@ class Traffic(NamedTuple):
         return self.person_rate + self.group_rate
 
     def receivers(self, members: float) -> float:
-        """Return the mean receivers of a message, if groups have so many members."""
+        """Return the mean number of receivers per message for a group size of ``members``."""
         return (self.person_rate + self.group_rate * (members - 1)) / self.rate
 
 
@@ -132,10 +132,11 @@ class StepTolerance(NamedTuple):
 
 @dataclass(frozen=True)
 class Miscount:
-    """A ``step`` that counted ``difference`` more deliveries than ``previous``; negative if fewer.
+    """A mismatch between the numbers of deliveries that two steps of the pipeline counted.
 
-    ``share`` is relative to all deliveries, and ``step_share`` to the count of ``previous``. Times
-    are epoch seconds.
+    ``difference`` is positive if ``step`` counted more than ``previous``, and negative if it
+    counted fewer. ``share`` is its size relative to all deliveries. ``step_share`` is its size
+    relative to the count of ``previous``. Times are epoch seconds.
     """
 
     previous: DeliveryStep
@@ -166,7 +167,10 @@ class Balance:
 
     @cached_property
     def by_node(self) -> dict[str, dict[str, float]]:
-        """The growth of each counter by node, if it is known for all and did not go backwards."""
+        """The increase of each counter on each node, as ``{counter: {node: increase}}``.
+
+        A counter is omitted if any node lacks it, or if it decreased on any node.
+        """
         found = {}
         for name in COUNTERS:
             if None in (total(self.first, name), total(self.last, name)):
@@ -185,7 +189,8 @@ class Balance:
     def seconds(self) -> float:
         """The length of the period between the first and the last reading of the counters.
 
-        If the load has a ``sent_rate``, it is derived from that and the acknowledged messages.
+        If the traffic has a ``sent_rate``, the times of the scrapes are unknown. The length is then
+        the number of acknowledged messages divided by that rate.
         """
         if self.traffic and self.traffic.sent_rate and self.acknowledged:
             return self.acknowledged / self.traffic.sent_rate
@@ -268,7 +273,11 @@ class Balance:
 
     @cached_property
     def deliveries(self) -> dict[DeliveryStep, float]:
-        """The count of each step, converted to deliveries. Unknown steps are omitted."""
+        """The number of deliveries that passed each step of the delivery pipeline.
+
+        Some steps count messages, so their counts are multiplied by the mean number of receivers
+        per message. A step is omitted if its count is unknown.
+        """
         # Some clients never acknowledge. deliveries_unacknowledged_ratio covers that case.
         acknowledging = total(self.last, "received") or not self.grown.get("written")
         counted: dict[DeliveryStep, float | None] = {
@@ -297,9 +306,11 @@ class Balance:
 
     @cached_property
     def _slack(self) -> float:
-        """The tolerance of every step, in deliveries, since counters are not read at one instant.
+        """The number of deliveries by which any two steps may differ.
 
-        It is what is delivered during one scrape, plus one message at each end of the period.
+        A node does not read all its counters at the same instant. The tolerance therefore covers
+        the traffic during one scrape and one delivery delay, plus one message at each end of the
+        period.
         """
         return self._rate * (SCRAPE_SECONDS + self.delays.delivery) + 2 * self._largest_fanout
 
@@ -417,10 +428,11 @@ class Balance:
         )
 
     def write_delay(self, node: str) -> float:
-        """Return the seconds that deliveries wait to be written at one end of the period.
+        """Estimate how many seconds deliveries wait on a node before they are sent to clients.
 
-        This is Little's law: if a node binds 200 deliveries a second, and 600 more are pending and
-        unwritten than at the other end, each of them waits for 3 s.
+        The estimate applies Little's law to the change of the backlog during the period. For
+        example, if a node handles 200 deliveries per second and its backlog grows or shrinks by
+        600, the wait is 3 s.
         """
         unwritten = -self.node_differences("bound", "written").get(node, 0.0)
         first, last = (cut[node].values.get("pending", 0.0) for cut in (self.first, self.last))
@@ -545,7 +557,8 @@ class MessageAccount(NamedTuple):
     def unchecked(self) -> list[DeliveryStep]:
         """The delivery steps whose tolerance is so wide that a loss of 5 % would go unnoticed.
 
-        Steps after the last one with a counter are included. A step with a miscount never is.
+        If the final steps of the pipeline have no counters, they are also listed. A step that has a
+        miscount always counts as checked.
         """
         balance, checked = self.balance, {"owed"}
         for previous, step in pairwise(balance.deliveries):

@@ -35,10 +35,11 @@ _DAMAGE = (ValueError, KeyError, IndexError, TypeError, ArithmeticError, Attribu
 
 
 class Seen(NamedTuple):
-    """A value with its citations, and the latest and earliest time (epoch seconds) of its start.
+    """The value of a signal, and the citations that support it.
 
-    A value is unknown if it is None or has no citations. ``fact`` has structured details for
-    messages, such as a forecast.
+    The value counts as unknown if it is None or has no citations. If the signal describes an event,
+    the event started between ``not_before`` and ``since`` (epoch seconds). ``fact`` holds
+    structured details for messages, such as a forecast.
     """
 
     value: Value
@@ -116,10 +117,10 @@ def of_gate(*names: str, why: str = MISSING) -> Callable[[F], F]:
 
 
 def of_known(ctx: Context, name: str, how: str) -> Seen | str:
-    """Return the sum, max or min of the known values, or why all are unknown.
+    """Combine the nodes' values of a signal into their sum, maximum or minimum.
 
-    Nodes with unknown values are skipped. A sum can therefore be too low, but one failed node does
-    not hide the values of the others.
+    Nodes with unknown values are skipped, so that one failed node does not hide the others. A sum
+    can therefore be too low. If no node has a value, the result is a text that gives the reason.
     """
     signals = [ctx.signal(name, node) for node in ctx.nodes]
     known = [ctx.seen(name, s.node) for s in signals if s.value is not None]
@@ -135,7 +136,7 @@ def of_known(ctx: Context, name: str, how: str) -> Seen | str:
 
 
 class Context:
-    """The evidence of a bundle, each source read at most once, and the signals found in it."""
+    """Gives access to the evidence and the signals of a bundle, and caches both."""
 
     def __init__(self, bundle: Bundle, *, strict: bool = False) -> None:
         """Keep the bundle; nothing is read yet. ``strict`` raises errors from damaged evidence."""
@@ -230,7 +231,11 @@ class Context:
         return next((s.config for s in self.samples if s.config), {})
 
     def asked(self, field: str, key: str = "") -> Any:
-        """Return a workload value as reported by the simulator, else as requested (``key``)."""
+        """Return the value that the simulator reports for a field of the workload.
+
+        If the simulator does not report the field, the requested value is returned. Pass ``key`` if
+        the field has a different name in the requested workload.
+        """
         return self.config.get(field, self.bundle.workload.get(key or field))
 
     @property
@@ -241,7 +246,7 @@ class Context:
 
     @cached_property
     def span(self) -> tuple[float, float] | None:
-        """The window, or the whole recording without one."""
+        """The start and end of the window, or of the whole recording if there is no window."""
         if self.window is not None:
             return self.window
         times = [s.time for s in self.samples]
@@ -313,7 +318,7 @@ class Context:
     # -- citing -------------------------------------------------------------------------------
 
     def cite_status(self, field: str, *samples: status.Sample) -> list[Citation]:
-        """Cite a field of status samples."""
+        """Return a citation of ``field`` for each sample, or of the error if the sample failed."""
         cites = []
         for sample in samples:
             pointer = f"/status/{field}" if sample.state is not None else "/error"
@@ -321,7 +326,7 @@ class Context:
         return cites
 
     def cite_row(self, file: str, row: jsonl.Row, pointer: str) -> Citation:
-        """Cite a value of a JSON lines row by its pointer."""
+        """Return a citation of the value that a JSON pointer selects in a row of a JSONL file."""
         value = pointed(row.data, pointer)
         if not isinstance(value, bool | int | float | str):
             return self.bundle.cite(file, line=row.line)
@@ -338,7 +343,10 @@ class Context:
     def cite_templates(
         self, templates: Iterable[Template], *, window: bool = False
     ) -> list[Citation]:
-        """Cite the first line of each log template, or the first in the window."""
+        """Return a citation of the first log line that matches each template.
+
+        If ``window`` is true, only lines in the measurement window are considered.
+        """
         return [
             self.bundle.cite(t.file, line=t.window_line, excerpt=t.window_excerpt)
             if window
@@ -349,7 +357,10 @@ class Context:
     def cite_usage(
         self, entity: str, samples: Sequence[UsageSample], field: str = ""
     ) -> list[Citation]:
-        """Cite the first and last of some usage samples, or with ``field`` that value of each."""
+        """Return citations of the first and the last resource sample in ``samples``.
+
+        If ``field`` is given, the value of that field is cited for every sample instead.
+        """
         if entity not in self.usage or not samples:
             return []
         file = self.usage[entity].file
@@ -394,9 +405,10 @@ def ratio(part: float | None, whole: float | None) -> float | None:
 
 
 def peer_values(values: Mapping[str, float], *, best: bool = False) -> dict[str, float]:
-    """Return for each name the median of all other values, or with ``best`` the lowest.
+    """Map each node to the median value of all other nodes.
 
-    Use ``best`` for service times, because two slow nodes out of three also raise the median.
+    If ``best`` is true, the lowest value of the other nodes is used instead. Use ``best`` for
+    service times, because two slow nodes out of three also raise the median.
     """
     ordered, middle = sorted(values.values()), (len(values) - 2) // 2
     found = {}

@@ -100,7 +100,10 @@ def _peak(
 
 
 def cpu_samples(ctx: Context, entity: str) -> list[UsageSample]:
-    """Return the samples with CPU in the window (or the recording) of a node or wk-sim."""
+    """Return the CPU samples of a node or of the simulator in the measurement window.
+
+    If the run has no window, the whole recording is used.
+    """
     return [s for s in _samples(ctx, entity) if s.cpu_cores is not None]
 
 
@@ -153,7 +156,10 @@ def _limit(ctx: Context, entity: str) -> Seen:
 
 
 def _services(ctx: Context) -> dict[str, Any]:
-    """Return the services in the compose configuration by name; {} if none has a CPU limit."""
+    """Map each service name in the Compose file to the configuration of that service.
+
+    The result is empty if the file is unreadable or sets no CPU limit.
+    """
     text = ctx.bundle.read_text("compose-config.yml", COMPOSE_CAP)
     # Searching for the key is much faster than parsing the file.
     if text is None or "cpus:" not in text:
@@ -228,9 +234,12 @@ def _cpus(ctx: Context) -> Found:
 def gomaxprocs(in_use: float, sys: float) -> int | None:
     """Return GOMAXPROCS of a Go process, computed from its ``go_memstats_mcache_*_bytes``.
 
-    The runtime has one mcache per processor (P), and allocates them in chunks of 16 KiB, rounded
-    down to whole mcaches (``runtime/mfixalloc.go``). Their size differs between Go versions, so
-    find the one that fits both values; None if there is none, or more than one.
+    The runtime has one mcache per processor (P), so GOMAXPROCS is ``in_use`` divided by the size of
+    an mcache. That size differs between Go versions and must be inferred.
+
+    The runtime allocates mcaches in chunks of 16 KiB, rounded down to whole mcaches
+    (``runtime/mfixalloc.go``). This function looks for a size that explains both ``in_use`` and
+    ``sys``. It returns None unless exactly one size fits.
     """
     if not (0 < in_use <= sys < MCACHE_CHUNK * 1024):
         return None
@@ -318,7 +327,10 @@ def _other_programs(ctx: Context) -> Found:
     why="the CPU usage of the host or of a container is unknown",
 )
 def _shares(ctx: Context) -> Found:
-    """Return the highest share of any host's CPU that the stack uses, and that others use."""
+    """Return the CPU usage of the stack and of background load.
+
+    Each of the two is reported for the host on which it takes the largest share of the CPU.
+    """
     if not ctx.hosts:
         # The host was not sampled, but the nodes' metrics show how many CPUs it has.
         means = [_mean(ctx, entity) for entity in (*ctx.nodes, *ctx.senders)]
@@ -344,7 +356,10 @@ def _hosts_of(ctx: Context) -> dict[str, str]:
 
 
 def _shares_of_host(ctx: Context, host: HostSamples) -> dict[str, Seen]:
-    """Return the signals of :func:`_shares` for one host, without unknown background load."""
+    """Return the CPU usage of the stack and of background load on one host.
+
+    The signals for background load are omitted if that load cannot be computed.
+    """
     alone = len(ctx.hosts) == 1
     hosts = _hosts_of(ctx)
     entities = [e for e in (*ctx.nodes, *ctx.senders) if alone or hosts.get(e) == host.name]
@@ -445,7 +460,7 @@ def _retransmitted(ctx: Context, entity: str) -> Found:
 
 
 def _growth(samples: Sequence[UsageSample], counter: str) -> float:
-    """Return by how much a counter grew; one that went backwards was restarted at 0."""
+    """Return how much a counter grew. A decrease is treated as a restart from 0."""
     values = [sample.counters[counter] for sample in samples]
     return sum(b - a if b >= a else b for a, b in pairwise(values))
 

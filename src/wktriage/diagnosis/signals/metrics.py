@@ -224,10 +224,12 @@ class Metrics:
         return failed + self._failed.get(key, [])
 
     def ends(self, node: str, family: str) -> tuple[Scrape | None, Scrape] | str:
-        """Return the first and last scrape of the window for a family, or why there are none.
+        """Return the two scrapes that show how a metric family changed during the window.
 
-        The first is None if counters count from 0: the process started in the window, or the bundle
-        has no earlier scrapes at all.
+        If a scrape or the family is missing, the result is a text that explains the problem.
+
+        The first scrape is None if the counters must be measured from 0. This happens if the
+        process started during the window, or if each node was only scraped once.
         """
         series = [s for _, s in self.series(node)] if family in SERIES_FAMILIES else []
         after = self.after(node) or (series[-1] if series else None)
@@ -293,7 +295,10 @@ class Metrics:
     def increase(
         self, node: str, family: str, where: Where | None = None
     ) -> tuple[float, list[Point]] | str:
-        """Return a counter's growth in the window and the points that grew, or why unknown."""
+        """Return how much a counter grew in the window, and which of its series grew.
+
+        If the growth is unknown, the result is a text that gives the reason.
+        """
         ends = self.ends(node, family)
         if isinstance(ends, str):
             return ends
@@ -321,7 +326,10 @@ class Metrics:
         return [] if isinstance(ends, str) else prom.grown(*ends, family) or []
 
     def growth_by(self, node: str, family: str, label: str) -> dict[str, float]:
-        """Return the growth of a counter by the value of a label, {} if unknown."""
+        """Map each value of ``label`` to the growth of the counter's series with that value.
+
+        The result is empty if the growth is unknown.
+        """
         grown_by: dict[str, float] = defaultdict(float)
         for growth, point in self.grown(node, family):
             grown_by[point.labels.get(label, "")] += growth
@@ -342,7 +350,7 @@ class Metrics:
         ]
 
     def levels(self, node: str, family: str) -> list[float]:
-        """Return a gauge in each scrape that has it, with all of its series added up."""
+        """Return the sum of a gauge's series for each scrape that contains the gauge."""
         series = (scrape.points(family) for scrape in self.scrapes(node, family))
         return [sum(point.value for point in points) for points in series if points]
 
@@ -354,7 +362,7 @@ class Metrics:
         return [(a[0], b[0], a[1], b[1]) for a, b in itertools.pairwise(series)]
 
     def cite(self, scrape: Scrape, point: Point) -> Citation:
-        """Cite a series of a scrape."""
+        """Return a citation that names the scrape's file, one time series in it, and its value."""
         return self.bundle.cite(scrape.file, series=point.series, value=point.value)
 
     def cite_counter(self, node: str, family: str, points: Sequence[Point]) -> list[Citation]:
@@ -372,7 +380,10 @@ class Metrics:
         return citations or [self.bundle.cite(ends[1].file)]
 
     def cite_histogram(self, node: str, family: str, labels: Labels) -> list[Citation]:
-        """Cite count and sum of the largest matching series at both ends of the window."""
+        """Return citations of a histogram's count and sum at the start and end of the window.
+
+        If several series match ``labels``, the series with the most observations is cited.
+        """
         ends = self.ends(node, family)
         if isinstance(ends, str):
             return []

@@ -40,7 +40,7 @@ FROZEN_STALLS = 3
 IDLE_CORES = 0.005
 
 BUSY_CORES = 0.05
-"""A running node uses at least 2 % of a core for Raft; below IDLE_CORES it is frozen."""
+"""The CPU usage, in cores, at which a peer counts as busy. For comparison, Raft uses 0.02."""
 
 IDLE_SHARE = 0.1
 """A node is frozen if it uses no CPU in at least this share of samples while a peer is busy."""
@@ -243,10 +243,10 @@ def _states(ctx: Context, node: str) -> list[UsageSample]:
 def _state_seen(
     ctx: Context, node: str, states: list[UsageSample], found: list[UsageSample]
 ) -> Seen:
-    """Return a true signal that is dated by the first sample in which a container had a state.
+    """Return a signal that says that a container entered a state, and when.
 
-    ``found`` is the subset of ``states`` with that state. If the very first sample already has the
-    state, the start time is unknown.
+    ``found`` is the subset of ``states`` that shows the state. If the very first sample already
+    shows it, the start time is unknown.
     """
     before = [s.time for s in states if s.time < found[0].time]
     cites = ctx.cite_usage(node, found[:2], "state")
@@ -426,7 +426,10 @@ def _restarted(ctx: Context, node: str) -> Found:
 
 
 def _distinct(starts: Sequence[Seen]) -> list[Seen]:
-    """Return each start once: the time of one start can vary by a second between scrapes."""
+    """Remove duplicate observations of the same process start.
+
+    Times within one second count as equal, because the reported start time varies between scrapes.
+    """
     later = [b for a, b in pairwise(starts) if abs((b.since or 0) - (a.since or 0)) > 1]
     return [*starts[:1], *later]
 
@@ -454,7 +457,11 @@ def _recent_start(ctx: Context, node: str) -> Found:
 
 @of_nodes("node_restarted_before", why="the start time of the process was not recorded")
 def _restarted_before(ctx: Context, node: str) -> Found:
-    """A recent start is a restart if the node answered before it, or its peers are older."""
+    """Return whether a node restarted shortly before the window.
+
+    A recent start counts as a restart if the node had answered a probe earlier, or if a peer
+    started more than ``TOGETHER_S`` seconds earlier.
+    """
     recent = ctx.seen("node_recent_start", node)
     if not recent.value:
         return Seen(False, recent.cites)

@@ -120,10 +120,11 @@ def _blamed(ctx: Context, node: str) -> Found:
 
 
 def _link(of: dict[str, _FailureReports]) -> tuple[str, ...]:
-    """Return the two nodes that report failures of each other if no other node is involved.
+    """Return the two nodes whose network link seems to be broken, or an empty tuple.
 
-    This means a bad link: a node that is cut off would have failures with all others. The failures
-    of both are added up, because their numbers depend on which node leads more channels.
+    A link is suspected if two nodes report failures of each other and no third node is involved. An
+    isolated node would instead have failures with all its peers. The failures in both directions
+    are added up, because their split depends on which node leads more channels.
     """
     blamed = [node for node, reports in of.items() if reports.serious]
     if len(of) < 3 or len(blamed) != 2 or sum(of[n].all for n in blamed) < LINK_FAILURES:
@@ -135,7 +136,7 @@ def _link(of: dict[str, _FailureReports]) -> tuple[str, ...]:
 
 @of_nodes("answered_by_others", cluster="sum", why="this node was not scraped")
 def _answered_by_others(ctx: Context, node: str) -> Found:
-    """Count the scrapes that another node answered: two hosts have the same address."""
+    """Count the scrapes that another node answered, which happens if two hosts share an address."""
     if ctx.metrics.before(node) is None:
         return Seen(None)
     misdirected = ctx.metrics.misdirected(node)
@@ -167,7 +168,10 @@ def _pushes_to(ctx: Context, node: str) -> Found:
 
 
 def _active(ctx: Context, scrape: Scrape | None) -> Seen | None:
-    """Return the number of connections in a scrape; the simulator does not report lost ones."""
+    """Return the number of active client connections in a scrape.
+
+    The server's metric is needed because the simulator does not report lost connections.
+    """
     points = scrape.points(ACTIVE) if scrape is not None else []
     if scrape is None or not points:
         return None
@@ -236,9 +240,10 @@ def _missing(ctx: Context, node: str) -> Found:
 
 
 def _sends_missing(ctx: Context) -> tuple[dict[str, float], list[Citation]]:
-    """Compare the sendacks per connection of each node: they should be equal.
+    """Return the share by which each node acknowledged fewer sends than its median peer.
 
-    Users and sends are distributed evenly over the nodes.
+    Nodes are compared by their sendacks per connection and second. The result is empty unless the
+    workload spreads its senders evenly over the nodes.
     """
     answered: dict[str, float] = {}
     rates: dict[str, float] = {}

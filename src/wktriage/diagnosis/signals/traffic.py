@@ -56,10 +56,12 @@ class CounterStep:
 
     @property
     def seconds(self) -> float:
-        """Length of the step, rounded to whole publication intervals if the samples allow it.
+        """The number of seconds between the two publications of the counters.
 
-        A publication is seen up to one sample late. So the measured time can be wrong by a second,
-        which would change the rate by 10 %.
+        The simulator publishes its counters every 10 s, but wktriage only notices a publication
+        when it takes the next sample. The measured time can therefore be wrong by a second, which
+        would change the rate by 10 %. To remove this error, the time is rounded to a multiple of 10
+        s if the rounded value is consistent with the times of the samples.
         """
         seen = self.last.time - self.first.time
         whole = PUBLISHED_S * round(seen / PUBLISHED_S)
@@ -138,7 +140,7 @@ def _seconds(of: Sequence[CounterStep]) -> float:
 
 
 def _cite(ctx: Context, field: str, of: Sequence[CounterStep]) -> list[Citation]:
-    """Cite a counter before the first and after the last of some steps."""
+    """Return citations of a counter's values at the start and the end of the given steps."""
     return ctx.cite_status(field, of[0].first, of[-1].last) if of else []
 
 
@@ -168,9 +170,10 @@ def _offered_rate(ctx: Context) -> Found:
 
 @of_run("counter_intervals", "publication_coverage", why="the run has no measured window")
 def _publications(ctx: Context) -> Found:
-    """Return the number of steps, and the share of the window without missed publications.
+    """Return the number of counter steps, and the share of the window that they cover.
 
-    One more publication may be just outside the window.
+    Steps with stalled counters add no coverage. One extra interval counts as covered, because a
+    publication may fall just outside the window.
     """
     counted = _steps(ctx)
     if not counted or ctx.window is None:
@@ -250,9 +253,9 @@ def _against_offer(ctx: Context) -> Found:
 
 
 def _share_of(offered: float, messages: float, seconds: float) -> float:
-    """Return messages as a share (0 to 1) of the offered ones.
+    """Return ``messages`` as a share of the messages that were offered in ``seconds``.
 
-    It is limited to 1, because steps can extend a little beyond the window.
+    The share is capped at 1, because counter steps can extend a little beyond the window.
     """
     return min(1.0, messages / (offered * seconds))
 
@@ -303,7 +306,10 @@ def _errors(ctx: Context) -> Found:
 
 
 def _failure_start(ctx: Context, name: str, step: CounterStep) -> tuple[float, list[Citation]]:
-    """Return when the failures in a step started: as logged, or else the end of the step."""
+    """Return the time at which the failures in a step started, and citations for that time.
+
+    The time comes from the nodes' logs if possible. Otherwise, the end of the step is used.
+    """
     needle = "send_failed" if name == "send_errors" else "plan_incomplete"
     inside = [
         (t.first_in_window, t.file, t.window_line, t)
@@ -457,11 +463,12 @@ def _modes(ctx: Context) -> Found:
 
 @of_run("concurrency", "in_flight_limit", why="the workload is not recorded")
 def _in_flight(ctx: Context) -> Found:
-    """Return how many messages can be in flight: in one stream, and in all of them.
+    """Return the limits on sends in flight, per stream and in total.
 
-    A stream has at most ``concurrency`` sends in flight (0 means 1), and at most one per sender.
-    There are at most as many senders as channels, fewer if groups share them. So the total is an
-    upper bound.
+    Person messages and group messages are separate streams. A stream allows ``concurrency`` sends
+    in flight (0 means 1), but only one send per sender. Unless the load generator reports its own
+    limit, the total assumes one sender per channel. That total is an upper bound, because groups
+    can share senders.
     """
     concurrency = number(ctx.asked("concurrency"))
     if concurrency is None:

@@ -97,7 +97,10 @@ def _answer(case: Case) -> Answer:
 
 
 def _of_experiments(case: Case) -> Answer:
-    """Return the last experiment that was supported as an answer, or else the last one."""
+    """Build a case's answer from the last experiment that supported its hypothesis.
+
+    If no hypothesis was supported, the most recent experiment is used.
+    """
     numbered = [(experiment_status(case, n), each) for n, each in enumerate(case.experiments, 1)]
     if not numbered:
         return Answer(status(case), "There is no answer yet.")

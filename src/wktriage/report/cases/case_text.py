@@ -181,7 +181,7 @@ def _cleaned(rows: Iterable[Row]) -> list[Row]:
 
 
 def _growth(document: CaseFile) -> list[tuple[str, str]]:
-    """Return the table of what grows, by size."""
+    """Return a table with a row for each growing cost and a column for each measured size."""
     if (growth := document.growth) is None:
         return []
     sizes = [str(size) for size in growth.fit.sizes]
@@ -222,7 +222,7 @@ def _rates(case: Case) -> list[tuple[str, str]]:
 
 
 def _signals(document: CaseFile) -> list[tuple[str, str]]:
-    """Return the table of a case's only comparison, by signal."""
+    """Return a table of the deciding signals if the case has exactly one comparison."""
     compared = document.comparisons[0].rows if len(document.comparisons) == 1 else ()
     rows = [[row.title, *row.means, row.difference, row.change] for row in compared if row.decides]
     return table(["", "base", "head", "change", ""], rows, right=(1, 2, 3))

@@ -45,7 +45,7 @@ class LogAxis:
 
     @classmethod
     def covering(cls, values: Iterable[float], start: float, end: float) -> LogAxis:
-        """Return an axis with some room around the positive ones of these values."""
+        """Return an axis that covers all positive ``values`` and has a margin at both ends."""
         positive = [value for value in values if value > 0] or [1.0]
         return cls(min(positive) / 1.3, max(positive) * 1.3, start, end)
 

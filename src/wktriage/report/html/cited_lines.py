@@ -92,7 +92,10 @@ class CitedLines:
             passage.fact = ""
 
     def _read_stack(self, passage: Passage) -> None:
-        """Show the largest stack with the cited function: a profile has no lines."""
+        """Fill ``passage`` with the largest stack that contains the cited function.
+
+        A stack is shown because a profile has no lines of text to quote.
+        """
         function = passage.excerpt
         stacks = (
             stack

@@ -158,10 +158,11 @@ def graph(
 
 
 def _boxes(runs: Sequence[Measured], factors: Sequence[float], name: Namer) -> dict[str, Any]:
-    """Return the widest boxes of the call tree, callers first, and the functions that they name.
+    """Return the widest boxes of a flame graph and the list of their functions.
 
-    A box is the index of its caller, that of its function, and its value in each run. A function
-    is its name, and whether it is the server's own. Lines are left out: they differ between builds.
+    Each box contains the index of its caller's box, the index of its function, and its value in
+    each run. Callers come before their callees. Each function is a name and a flag that marks the
+    server's own code. Line numbers are left out because they differ between builds.
     """
     functions: dict[tuple[str, bool], int] = {}
     boxes: list[list[float]] = []

@@ -205,7 +205,10 @@ def _busy_cores(host: host_cpu.HostSamples) -> Line:
 
 
 def bands(bundle: Bundle) -> dict[str, float]:
-    """Return the highest value of any node in the healthy baseline, for plots that have one."""
+    """Map each plot to the highest value that any node reached in the healthy baseline.
+
+    Plots without a baseline value are left out.
+    """
     figures = (bundle.read_json("references/baseline.json") or {}).get("figures")
     highest: dict[str, float] = {}
     for plot, name, factor in BANDS:
@@ -245,7 +248,10 @@ def thin(points: Line) -> Line:
 
 
 def _hue(name: str, nodes: Sequence[str]) -> int:
-    """Return the colour of a line. Nodes have the same in all plots; references are grey (0)."""
+    """Return the colour index of a plotted line.
+
+    A node has the same colour in every plot. Reference lines are grey (index 0).
+    """
     if name in nodes:
         return 1 + nodes.index(name) % HUES
     return {"sent": 1, "failed sends": 1, "failed receives": 2, usage.SIM: HUES + 1}.get(name, 0)

@@ -69,9 +69,12 @@ def failures(breakdown: Times) -> list[str]:
 
 
 def bars(breakdown: Times, nodes: Sequence[str]) -> list[dict[str, Any]]:
-    """Return a bar of the stages' times at the clients, on all nodes and on each, all on one scale.
+    """Return the bars of the chart that splits send latency into stages.
 
-    The baseline has no bar, as a bundle has only its shares.
+    There is one bar for all nodes together and one bar for each node. If time was measured outside
+    the servers, another bar shows the latency at the clients. All bars use the same scale.
+
+    The baseline has no bar, because a bundle stores the baseline's shares but not its times.
     """
     stages, whole = breakdown["stages"], breakdown["whole_s"]
     if whole is None:

@@ -51,9 +51,11 @@ _NOT_FOR = {
 
 @dataclass(frozen=True)
 class NextStep:
-    """What to do next, the command for it, and the command that repeats it as an experiment.
+    """The step that a verdict recommends to the user.
 
-    ``command`` is None if there is nothing to run.
+    ``change`` describes the step in words. ``command`` performs the step, and is None if there is
+    nothing to run. ``note`` explains the command. ``experiment`` is an optional second command that
+    tests the same change in an experiment.
     """
 
     change: str
@@ -70,7 +72,10 @@ def percent(share: float | None) -> str:
 
 
 def impact(verdict: Verdict) -> str:
-    """Return the impact on users as shares of the messages; "none" only if that was measured."""
+    """Describe the impact on users, such as the share of messages that failed.
+
+    The result is "none" only if the run shows that there was no impact.
+    """
     if (client := verdict.get("client")) and decided_by_client(verdict):
         if client["fault"]:
             return client["fault"]["impact"]
@@ -141,7 +146,10 @@ def headline(verdict: Verdict) -> str:
 
 
 def findings(verdict: Verdict) -> list[str]:
-    """Return each finding with its gain, except the cause, which the headline has."""
+    """Return the text of each finding, followed by the expected gain from fixing it.
+
+    A finding that is the verdict's cause is left out, because the headline already names it.
+    """
     return [
         f"{finding['text']} {finding['gain']['text']}"
         for position, finding in by_position(verdict).items()
@@ -150,7 +158,10 @@ def findings(verdict: Verdict) -> list[str]:
 
 
 def where(verdict: Verdict) -> str:
-    """Return the nodes, and the line of code if one is the cause, else the component."""
+    """Return the nodes at fault and the location of the problem.
+
+    The location is a line of code if the cause has a known line. Otherwise it is a component.
+    """
     component = verdict["component"].replace("_", " ")
     component = {"none": "", "client": "simulator"}.get(component, component)
     if (place := cause(verdict)) and place["file"]:
@@ -164,7 +175,10 @@ def where(verdict: Verdict) -> str:
 
 
 def since(verdict: Verdict) -> str:
-    """Return when the problem began (UTC), or between which times; empty if there is none."""
+    """Return the time (UTC) or the time range in which the problem began.
+
+    The result is empty if the verdict has no start time.
+    """
     first, earliest = (verdict["since"] or "")[:19], (verdict["since_not_before"] or "")[:19]
     day, _, time = first.partition("T")
     from_time = earliest[11:] if earliest != first else ""
@@ -173,7 +187,11 @@ def since(verdict: Verdict) -> str:
 
 
 def confidence_label(verdict: Verdict) -> str:
-    """Return the word for a verdict's confidence. A recorded event or anomaly is certain."""
+    """Return the word that describes a verdict's confidence.
+
+    The word is "certain" if the only cause is a recorded event or anomaly and the confidence is at
+    least ``LIKELY``. Otherwise the word depends only on the confidence value.
+    """
     kinds = [each["kind"] for each in verdict["causes"] if each["result"] == "cause"]
     word = confidence_word(verdict["confidence"])
     return (
@@ -184,10 +202,10 @@ def confidence_label(verdict: Verdict) -> str:
 def next_step(
     verdict: Verdict, stack: Mapping[str, str] | None = None, run: str | None = None
 ) -> NextStep:
-    """Return the next step; none for a healthy run without findings.
+    """Return the step that a verdict recommends. A healthy run without findings needs no action.
 
-    ``stack`` has the options that say where the cluster runs, by variable. ``run`` is the name by
-    which commands find the run here, if that is not its id.
+    ``stack`` maps variable names to the command-line options that say where the cluster runs. If
+    ``run`` is given, the commands use that name instead of the run's id.
     """
     step = verdict["next_experiment"]
     if verdict["category"] == "healthy" and not verdict["findings"]:
@@ -232,7 +250,8 @@ def note(verdict: Verdict, line: str) -> str:
 def completed(line: str, stack: Mapping[str, str]) -> str:
     """Add the options that say where the cluster runs to each command in a line.
 
-    ``stack`` has them by variable. What a command sets itself, like data_root, is kept.
+    ``stack`` maps variable names to these options. If a command already sets an option, such as
+    data_root, the command keeps its own value.
     """
     parsed = commands.parse(line) if stack else []
     return commands.chain(_with_stack(command, stack) for command in parsed) or line
@@ -336,7 +355,10 @@ def missing_metrics(verdict: Verdict) -> str:
 
 
 def identity(verdict: Verdict) -> str:
-    """Return the bundle's id with the hash of its manifest, which can't be forged like the id."""
+    """Return the bundle's id and the hash of its manifest.
+
+    The hash is included because any bundle can claim the same id.
+    """
     digest = verdict["manifest_sha256"]
     name = verdict["bundle"]
     return f"{name}, manifest sha256 {digest[:DIGEST_SHOWN]}" if digest else name

@@ -60,7 +60,11 @@ Inspected = Mapping[str, Any]
 
 
 class Cluster(Declared, frozen=True):
-    """The driver's own part of a request: a Compose project, or host and URL by node id."""
+    """The part of a request that identifies the running cluster.
+
+    Either ``project`` names a Compose project, or ``nodes`` maps each node id to its host and API
+    URL.
+    """
 
     project: str
     nodes: dict[str, tuple[str, str]]
@@ -122,7 +126,7 @@ class AttachDriver(Driver):
         return msgspec.structs.replace(request, own={"project": project, "nodes": nodes})
 
     def detect(self, request: Request, site: Site) -> Detected | None:
-        """Return what a node's metrics show; None if the controller reaches no node."""
+        """Detect the server's capabilities from its metrics. Return None if no node answers."""
         cluster = Cluster.from_request(request)
         # The URL of a node on another host may only be valid there.
         urls = [url for host, url in cluster.nodes.values() if host == "localhost"]
@@ -180,9 +184,10 @@ class AttachDriver(Driver):
         return False
 
     def _containers(self, project: str, scenario: str) -> dict[str, dict[str, Any]]:
-        """Return the project's nodes, even stopped ones, and the simulator if used, by service.
+        """Return a mapping from service name to container for a Compose project.
 
-        Raises UsageError when it has no nodes.
+        Stopped nodes are included. The simulator is included only if it is running and the scenario
+        uses it. Raises UsageError if the project has no nodes.
         """
         with as_our_errors():
             found = wk_docker.services(project) if project else {}
@@ -200,9 +205,10 @@ class AttachDriver(Driver):
 
 
 def _refuse_v2(urls: Iterable[str]) -> None:
-    """Raise UsageError if the first API that answers is that of v2: it has /varz, but no /healthz.
+    """Raise UsageError if the cluster runs WuKongIM v2.
 
-    Otherwise the nodes of a healthy v2 cluster would be reported as down.
+    A v2 node serves /varz but not /healthz. Without this check, healthy v2 nodes would be reported
+    as down.
     """
     for url in urls:
         with suppress(http.RequestError):
@@ -217,7 +223,7 @@ def _refuse_v2(urls: Iterable[str]) -> None:
 
 
 def _without_container(found: Mapping[str, Inspected], host: str) -> list[Node]:
-    """Return the services that the nodes' configuration has as peers, but the project lacks."""
+    """Return the nodes that are configured as peers but have no container in the project."""
     present = numbers(found)
     peers: set[int] = set()
     for file in filter(None, (_mounted(found[name], NODE_CONFIG_TARGET) for name in present)):

@@ -42,7 +42,7 @@ def read_services(checkout: Path) -> dict[str, Any]:
 
 
 def numbers(services: Mapping[str, Any]) -> dict[str, int]:
-    """Return the number of each node service, in that order."""
+    """Return a mapping from service name to node number, sorted by node number."""
     found = {name: int(match[1]) for name in services if (match := NODE_SERVICE.match(name))}
     return dict(sorted(found.items(), key=lambda item: item[1]))
 

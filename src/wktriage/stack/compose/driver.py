@@ -69,7 +69,11 @@ KNOWN_PROGRAMS = f".image-binaries-{digest(str(versions.QUERY))}.json"
 
 
 class Project(Declared, frozen=True):
-    """The driver's own part of a request: its node services, and if the host is another machine."""
+    """The Compose-specific part of a request.
+
+    ``nodes`` lists the service names of the nodes. ``remote`` is true if the stack runs on another
+    machine.
+    """
 
     nodes: list[str] = msgspec.field(default_factory=list)
     remote: bool = False
@@ -88,7 +92,7 @@ class ComposeDriver(Driver):
     keeps_snapshots = True
 
     def check_request(self, asked: RequestBuilder) -> Request:
-        """Return the checked request, which needs a checkout and a data root with our marker."""
+        """Validate the options, the checkout and the data root, and return the request."""
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
         if not asked.needs_stack:
             return request
@@ -131,12 +135,15 @@ class ComposeDriver(Driver):
         return f"the existing image {image}; nothing is built"
 
     def ports(self, request: Request) -> list[int]:
-        """Return the host ports that the compose file publishes, and that of the load's status."""
+        """Return the published host ports, plus the status port if ``wkbench run`` is used."""
         published = host_ports(_services(request), request.port_offset) if request.checkout else []
         return [*published, *([_status_port(request)] if request.load else [])]
 
     def docker(self, request: Request) -> dict[str, str | None]:
-        """Return the project, and the image unless it is that of a git ref, checked when built."""
+        """Return the Compose project and the image that the preflight checks look for.
+
+        The image is None for a git ref, because that image is checked when it is built.
+        """
         image = _image(request) if request.checkout and not request.code else None
         return {"project": request.project, "image": image}
 
@@ -177,7 +184,7 @@ class ComposeDriver(Driver):
         }
 
     def detect(self, request: Request, site: Site) -> Detected | None:
-        """Return what the image shows, or the checkout's source code if there is no image yet."""
+        """Detect the WuKongIM version from the image, or from the checkout if no image exists."""
         if site.reports[site.hosts[0]].programs:
             return _detect_in_image(request, site)
         checkout = Path(str(request.checkout))
@@ -298,7 +305,10 @@ class ComposeDriver(Driver):
 
     @as_our_errors()
     def remove(self, project: str, runs_dir: Path) -> bool:
-        """Take the project down if it is on this machine. The tasks do that on another host."""
+        """Remove the Compose project from this machine.
+
+        On a remote host, Ansible tasks remove the project instead.
+        """
         directory = _directory(runs_dir, project)
         if directory.is_dir():
             wk_docker.down(project)
@@ -318,7 +328,7 @@ class ComposeDriver(Driver):
 
     @as_our_errors()
     def unbuilt(self, code: Code) -> str | None:
-        """Check that the image is on this machine."""
+        """Return an error message if the build's image is not on this machine, otherwise None."""
         if wk_docker.image(code.image) is not None:
             return None
         return f"image {code.image} ($WK_BUILD_IMAGE) does not exist"
@@ -368,7 +378,10 @@ def _detect_in_image(request: Request, site: Site) -> Detected:
 
 
 def _other_entrypoint(simulator: Mapping[str, Any], detected: Detected) -> list[str]:
-    """Return the command of the image's load generator, if the compose file names another one."""
+    """Return an entrypoint that starts the load generator in the image.
+
+    The list is empty unless the compose file names a different load generator.
+    """
     generator, written = detected.generator, str(simulator.get("entrypoint"))
     named = [
         each for each in versions.LOAD_GENERATORS if re.search(rf"{each.program}(?!/)", written)
@@ -396,7 +409,7 @@ def _data_names(request: Request) -> list[str]:
 
 
 def _check_remote(request: Request, asked: RequestBuilder) -> None:
-    """Raise UsageError for what can't be done on another machine."""
+    """Raise UsageError if the request is not allowed or not supported on a remote host."""
     if not asked.benchmark_host:
         raise UsageError(f"the host is {UNDECLARED}")
     if request.data_snapshot is not None:
@@ -463,7 +476,7 @@ def _write_topology(request: Request, site: Site, containers: Mapping[str, Conta
 
 
 def _status_port(request: Request) -> int:
-    """Return the port of the program that leads ``wkbench run``. It is on the host."""
+    """Return the host port that serves the status of a ``wkbench run`` load."""
     return shifted(STATUS_PORT, request.port_offset)
 
 

@@ -45,11 +45,13 @@ STOP_SECONDS = 10  # same as for containers
 
 
 class Layout(Declared, frozen=True):
-    """The driver's own part of a request.
+    """The part of a request that says where each process runs.
 
-    The last of the ``places`` is the simulator's. ``local`` has the hosts that are the controller
-    itself, ``undeclared`` those that aren't declared as benchmark hosts. ``workers`` are those of
-    ``wkbench run``, which only run in its scenarios.
+    ``places`` lists the nodes, followed by the simulator. ``workers`` lists the workers of
+    ``wkbench run``, which are started only if the scenario uses that command.
+
+    ``local`` names the hosts that are the controller itself. ``undeclared`` names the hosts that
+    the inventory does not declare as benchmark hosts.
     """
 
     places: tuple[Place, ...]
@@ -91,7 +93,7 @@ class ProcessesDriver(Driver):
     cannot_tell = ("compose-config.yml", "docker-stats.jsonl")
 
     def check_request(self, asked: RequestBuilder) -> Request:
-        """Return the checked request, which needs both binaries and benchmark hosts."""
+        """Validate the options, the hosts and the binaries, and return the request."""
         request = asked.live(driver=self.name, project=PROJECT, checkout=None)
         chosen = asked.values.get(CODE) or asked.values.get(RELEASE)
         if chosen and SERVER in asked.values:
@@ -145,14 +147,19 @@ class ProcessesDriver(Driver):
         return sorted({port for place in places for port in place.ports.values()})
 
     def peers(self, request: Request) -> list[str]:
-        """Return one port per host. A refused connection also shows that a host can be reached."""
+        """Return one ``address:port`` per host for the connectivity check.
+
+        Nothing needs to listen there, because a refused connection also proves connectivity.
+        """
         return list(peers(Layout.from_request(request).listening(request))) if request.own else []
 
     def preflight(
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
     ) -> None:
-        """Check that hosts are declared as benchmark hosts, that directories have our marker, that
-        ports are free, and that hosts reach each other.
+        """Add an error to ``findings`` for each requirement that a host does not meet.
+
+        Each host must be declared as a benchmark host and must reach the other hosts. Its ports
+        must be free, and its data root must be safe for wktriage to use.
         """
         own = Layout.from_request(request)
         for host in own.undeclared:
@@ -169,7 +176,11 @@ class ProcessesDriver(Driver):
         _check_reachability(peers(own.listening(request)), probes, findings)
 
     def inspection(self, request: Request, host: str) -> dict[str, Any] | None:
-        """Ask a host about its own binaries, about old data, and for a release its platform."""
+        """Return the arguments of wk_inspect, or None if the host needs no inspection.
+
+        A host is inspected if the run uses binaries or data that are already there. A release also
+        requires an inspection, because the download depends on the host's platform.
+        """
         own = Layout.from_request(request)
         files = [program.file for program in own.programs.values() if program.on_hosts]
         nodes = own.nodes if request.mode == "accumulated" else ()
@@ -179,7 +190,7 @@ class ProcessesDriver(Driver):
         return None
 
     def detect(self, request: Request, site: Site) -> Detected | None:
-        """Return what the binaries show; None for a check that names no server."""
+        """Detect the WuKongIM version from the binaries. Return None if no server is given."""
         main = _main_programs(request, site)
         return _detect(request, main) if SERVER in main else None
 
@@ -218,8 +229,9 @@ class ProcessesDriver(Driver):
     def place(self, request: Request, site: Site) -> dict[str, Any]:
         """Return the variables for tasks and templates, which docs/how-to/automation.md lists.
 
-        By host, ``processes`` has the arguments of wk_processes, and ``copies`` the binaries to
-        copy there (``src``, ``dest``). Raises UsageError if the server can't use the existing data.
+        ``processes`` maps each host to its arguments for wk_processes. ``copies`` maps a host to
+        the binaries that must be copied there. Raises UsageError if the server cannot use the
+        existing data.
         """
         own = Layout.from_request(request)
         top = _directory(request.host_dir, request.project)
@@ -302,7 +314,7 @@ class ProcessesDriver(Driver):
         return wk_supervisor.remove(str(_directory(runs_dir, project)))
 
     def unbuilt(self, code: Code) -> str | None:
-        """Check that both binaries exist."""
+        """Return an error message if the build lacks one of the two binaries, otherwise None."""
         for variable, names in programs.FILE_NAMES.items():
             if programs.find(Path(code.directory), variable) is None:
                 return f"no executable {' or '.join(names)} in $WK_BUILD_DIRECTORY"
@@ -370,7 +382,7 @@ def _write_topology(request: Request, site: Site, own: Layout) -> None:
 def _check_reachability(
     ways: Mapping[str, Place], probes: Mapping[str, Mapping[str, Any]], findings: Findings
 ) -> None:
-    """Check that hosts reach each other; add one error for all addresses that they don't reach."""
+    """Add a single error to ``findings`` that lists all failed connections between hosts."""
     failing: dict[tuple[str, str], list[str]] = {}
     for host, probe in probes.items():
         for peer, why in probe["unreached"].items():
@@ -388,9 +400,10 @@ def _check_reachability(
 
 
 def _settings(request: Request, own: Layout, file: Path) -> dict[str, Any]:
-    """Return a node's settings without data root and port offset, in which comparable runs differ.
+    """Return a node's settings with the data root and the port offset removed.
 
-    Raises UsageError if its configuration is no TOML.
+    Two runs are comparable even if these two values differ. Raises UsageError if the configuration
+    is not valid TOML.
     """
     ports = {port for place in own.places for port in place.ports.values()}
     unshifted = {f":{port}": f":{port - request.port_offset}" for port in ports}

@@ -42,7 +42,11 @@ class Place(Declared, frozen=True):
         return _endpoint(self.address, self.ports[listener])
 
     def bound(self, listener: str = "api") -> str:
-        """Return the address to listen on. A host's name may resolve to loopback on that host."""
+        """Return the address to listen on.
+
+        If the host is given by name, the process listens on all interfaces. The name could resolve
+        to the loopback address there, which other hosts cannot reach.
+        """
         try:
             ipaddress.ip_address(self.address)
         except ValueError:
@@ -55,10 +59,11 @@ def _endpoint(address: str, port: int) -> str:
 
 
 def layout(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
-    """Place nodes on the hosts of group wk_nodes, and the simulator (last) on the first of wk_sim.
+    """Return the host and ports of each node, followed by those of the simulator.
 
-    Without these groups, nodes run on all hosts and the simulator on the first. Each host runs
-    ``wk_node_count`` nodes (default 1). Raises UsageError if the groups don't allow a placement.
+    Each host in the group wk_nodes runs ``wk_node_count`` nodes (default 1). Without that group,
+    all hosts run nodes. The simulator runs on the first host in wk_sim, or else next to the first
+    node. Raises UsageError if there are no hosts or a host variable is invalid.
     """
     node_hosts, sim_hosts = _groups(hosts)
     if not node_hosts:
@@ -77,7 +82,8 @@ def layout(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
 def workers(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
     """Place ``wk_worker_count`` workers (default 1) of ``wkbench run`` on each host of wk_sim.
 
-    The first takes the simulator's name. Raises UsageError.
+    The first worker is named wk-sim, like the simulator. Raises UsageError if a host variable is
+    invalid.
     """
     places: list[Place] = []
     for host in _groups(hosts)[1]:
@@ -94,7 +100,10 @@ def _groups(hosts: Sequence[StackHost]) -> tuple[Sequence[StackHost], Sequence[S
 
 
 def peers(places: Iterable[Place]) -> dict[str, Place]:
-    """Return one place per host, by the address for other hosts; empty for a single host."""
+    """Return a mapping from ``address:port`` to place, with one entry per host.
+
+    The mapping is empty if there is only one host.
+    """
     by_host = {place.host: place for place in places}
     if len(by_host) == 1:
         return {}

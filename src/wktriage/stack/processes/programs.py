@@ -43,9 +43,13 @@ Programs = dict[str, Program]
 
 
 def requested(asked: RequestBuilder, code: Code | None) -> Programs:
-    """Return the user's binaries, or those of a build, or the remembered ones.
+    """Return the server and load generator binaries for a run.
 
-    Those of a release are left to :func:`by_host`. Raises UsageError if a run lacks a binary.
+    A path that the user gave takes precedence. Otherwise, the binary comes from the build, or from
+    the saved settings if there is no build. Release binaries depend on the host's platform, so
+    :func:`by_host` adds them later.
+
+    Raises UsageError if a required binary is missing.
     """
     found = {}
     for variable, names in FILE_NAMES.items():

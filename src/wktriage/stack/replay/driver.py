@@ -133,7 +133,7 @@ class ReplayDriver(Driver):
         return existed
 
     def opens_window_at_once(self, request: Request) -> bool:
-        """Return whether the recorded window began right after the warm-up; a replay must agree."""
+        """Return whether the recorded window opened right after the warm-up."""
         window = read_object(Path(request.own["bundle_dir"], "window.json")) or {}
         return window.get("opened_at_once") is True
 
@@ -147,7 +147,10 @@ class ReplayDriver(Driver):
         return None if baseline is None else Path(baseline)
 
     def unbuilt(self, code: Code) -> str | None:
-        """Check that the build has the id of an incident, which is what a replay "builds"."""
+        """Return an error message unless the build names a known incident.
+
+        For a replay, the build command writes a file with an incident id instead of binaries.
+        """
         name = _played(code)
         if name is None:
             return f"no file {PLAYED} in $WK_BUILD_DIRECTORY"
@@ -158,7 +161,10 @@ class ReplayDriver(Driver):
         return None
 
     def recall(self, original: Bundle, inputs: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the incident to play: that of the original, or one of its treatments."""
+        """Return the extra var that selects the recording for these inputs.
+
+        The recording is either the original incident or an experiment on that incident.
+        """
         return {"incident": library.recording_for(PROJECT, original, inputs).bundle}
 
 

@@ -94,9 +94,11 @@ def rows(pairs: Pairs, learned: Noise) -> tuple[SignalChange, ...]:
 
 
 def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[str]) -> Answer:
-    """Return what the pairs say so far; with the outcome ``unclear``, more of them may decide.
+    """Return the result of the pairs of runs that have finished so far.
 
-    ``compared`` comes from :func:`rows`. Without ``deciding`` signals, only failures count.
+    The outcome ``unclear`` means that more pairs are needed. ``compared`` comes from :func:`rows`.
+    ``deciding`` names the signals that determine the result. If ``deciding`` is empty, the result
+    depends only on which runs failed.
     """
     if run := next((run for pair in pairs for run in pair if not run.measured), None):
         what = run.flaw.text if run.flaw else f"has the verdict {run.category.replace('_', ' ')}"
@@ -187,9 +189,11 @@ def _idle(name: str, runs: Sequence[Run]) -> float | None:
 
 
 def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
-    """Combine the signals' results into one answer. One that got worse outweighs any gain.
+    """Combine the results of the signals into one answer.
 
-    "Same" needs all signals to be so. "Better" needs that no unclear one may be worse by its limit.
+    The answer is "worse" if any signal got worse, and "same" if all signals stayed the same. The
+    answer is "better" if a signal improved and no unclear signal could have risen by as much as its
+    limit. Otherwise the answer is "unclear".
     """
     changes = {row.change for row in deciding}
     if changes == {"same"}:
@@ -248,7 +252,8 @@ def _call_site(row: SignalChange) -> str:
 def _by_failures(pairs: Pairs) -> Answer | None:
     """Return the answer that follows from which runs failed, such as "worse" or "flaky".
 
-    None if the sides only failed together, in a few pairs: that is blamed on the host.
+    Returns None if failures were rare and always hit both runs of a pair. Such failures are
+    attributed to the host.
     """
     base, head = ([run.failure for run in side if run.failure] for side in zip(*pairs, strict=True))
     both = sum(bool(one.failure and other.failure) for one, other in pairs)

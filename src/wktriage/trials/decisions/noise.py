@@ -90,10 +90,11 @@ class Memory:
 
 
 def learned(samples: Sequence[Noise]) -> Noise:
-    """Pool the variances of the newest comparisons, which come first, into one for each signal.
+    """Pool the variances of recent comparisons into one variance per signal.
 
-    They are taken until they have ``REMEMBERED_DEGREES`` degrees of freedom, but the result claims
-    ``TRUSTED_DEGREES`` at most.
+    ``samples`` must start with the newest comparison. Samples are added until they total
+    ``REMEMBERED_DEGREES`` degrees of freedom. The result reports at most ``TRUSTED_DEGREES``,
+    because a machine's noise changes from day to day.
     """
     noise = {}
     for name in {name for sample in samples for name in sample}:
@@ -107,18 +108,22 @@ def learned(samples: Sequence[Noise]) -> Noise:
 
 
 def is_known(noise: Noise, names: Iterable[str]) -> bool:
-    """Return whether the learned noise of all these signals rests on enough pairs of runs.
+    """Return whether the noise of every named signal was measured with enough pairs of runs.
 
-    More would not be trusted any further, and so would not shorten later comparisons.
+    The degrees of freedom are capped at ``TRUSTED_DEGREES``. Once they reach that cap, measuring
+    more pairs does not shorten later comparisons.
     """
     return all(name in noise and noise[name].degrees >= TRUSTED_DEGREES for name in names)
 
 
 def widened(noise: Noise, now: Noise) -> Noise:
-    """Return the learned variances, scaled up if the current comparison (``now``) is noisier.
+    """Return the stored variances, scaled up if the current comparison is noisier.
 
-    All get one factor, the mean ratio over the signals: a few pairs can look quiet by chance in one
-    signal, but hardly in all.
+    For each signal, the current variance (``now``) is divided by the stored variance (``noise``).
+    If the mean of these ratios exceeds 1, every stored variance is multiplied by that mean.
+
+    The mean is used because a single ratio is unreliable. With few pairs of runs, one signal can
+    have a low variance by chance.
     """
     ratios = [
         variance.value / noise[name].value

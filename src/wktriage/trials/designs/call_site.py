@@ -91,9 +91,11 @@ def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
 def register(
     case: Case, control: Bundle, verdict: Verdict, site: CodeLocation, bench: Bench
 ) -> None:
-    """Write the test into the case, before its first run.
+    """Plan a test of whether ``site`` is also expensive at a light load, and save the plan.
 
-    Raises UsageError if the control had no healthy baseline, or if more than the rate would differ.
+    The test repeats the ``control`` run at a lower message rate. Raises UsageError if the control
+    run had no healthy baseline. Also raises UsageError if the new runs would differ from the
+    control run in any input other than the rate.
     """
     if why := without_baseline(control):
         raise UsageError(f"refused (baseline): {why}")
@@ -119,10 +121,11 @@ def register(
 
 
 def _governing(control: Bundle, component: str) -> tuple[str, ...]:
-    """Return the settings that may govern a call site in this component.
+    """Return the settings that might affect a call site in ``component``.
 
-    They differ from the shipped ones or limit something in this run, and are not known to belong to
-    another component. For code without a component, any of them may.
+    A setting is a candidate if it differs from WuKongIM's shipped value or limited the control run.
+    Candidates that are known to affect only other components are dropped. If the call site has no
+    component, all candidates are returned.
     """
     names = []
     for experiment in (proposal.experiment for proposal in proposals(control)):
@@ -164,7 +167,7 @@ def step(case: Case, test: CallSiteTest, bench: Bench) -> Plan | CallSiteTest:
 def supporting(case: Case) -> list[Run]:
     """Return the runs that must be valid for the test of a call site to count.
 
-    Those that only repeat the failure under investigation are left out.
+    A run is left out if it failed in the same way as the run under investigation.
     """
     invalid_reason = validity.why_invalid(case.verdict)
     again = (

@@ -65,11 +65,14 @@ class Options(search.ComparisonOptions, frozen=True):
 
 @dataclass(frozen=True)
 class Question:
-    """What to compare commits by. ``run`` has the extra vars that both sides share.
+    """The criteria for comparing two commits.
 
-    With ``expect``, a predicate over signals, the whole load runs, and all that counts is which
-    runs meet it. Otherwise these ``signals`` decide. No fewer than ``fewest`` pairs are run.
-    With ``all_latencies``, head can only pass if the p99 and the delivery time were compared.
+    ``run`` holds the extra vars that both sides share. ``fewest`` is the minimum number of pairs of
+    runs.
+
+    Normally the signals named in ``signals`` decide the result. If ``expect`` holds a predicate,
+    the commits run at the full load, and the result depends only on which runs meet the predicate.
+    If ``all_latencies`` is true, head passes only if the p99 and the delivery time were compared.
     """
 
     run: Mapping[str, Any]

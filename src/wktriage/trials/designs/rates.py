@@ -126,7 +126,11 @@ class RateSearch:
         return self.bench.digest(self._first_run(), built=self.run.get(codes.CODE) is None)
 
     def check(self) -> None:
-        """Raise UsageError if this stack can't do the search."""
+        """Raise UsageError if the capacity search cannot run with this cluster and these options.
+
+        The search overloads the cluster, so it refuses an attached cluster. It also refuses a
+        ``max_rate`` that a required baseline run would exceed.
+        """
         if drivers.named(self.bench.driver).attached:
             raise UsageError(
                 "capacity overloads the cluster, so it only works on a cluster that it starts "
@@ -198,8 +202,9 @@ class RateSearch:
     def _run_at(self, rate: float, *, confirm: bool | None = None) -> dict[str, Any]:
         """Return the Ansible extra vars of a run at ``rate`` messages per second.
 
-        Unless ``confirm`` is None, the run begins with short steps from that rate: wide ones that
-        look for the limit (False), or narrow ones that confirm it (True).
+        If ``confirm`` is False, the run begins with widely spaced rate steps that look for the
+        limit. If it is True, the run begins with closely spaced steps that confirm the limit. If it
+        is None, the run has no steps.
         """
         load = self._request.workload
         channels = load["person_channels"] + load["group_channels"]
@@ -296,8 +301,11 @@ def supporting(runs: Sequence[Run]) -> Sequence[Run]:
 def _unproven(found: Capacity, runs: Sequence[Run]) -> float | None:
     """Return a rate that still needs a full-length run to become the lower end of the bracket.
 
-    That is the highest one below all failures that has only passed in a short step. None if no run
-    has a flaw, if one without flaws supports the lower end already, or if no such rate is left.
+    The candidates are the rates that passed in a short step, have had no full-length run, and are
+    below every failed rate. The highest candidate is returned.
+
+    Returns None if all runs are valid, if a valid run already supports the lower end, or if there
+    is no candidate.
     """
     if found.lower and not validity.first(supporting(runs)):
         return None

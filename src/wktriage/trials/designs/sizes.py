@@ -49,9 +49,11 @@ Values = Callable[[dict[str, Any]], dict[str, Any]]
 class Ladder:
     """Plans the runs of one build at growing cluster sizes, for a fit of its costs.
 
-    If the cluster can't handle the load at a ``planned`` size, smaller ones are tried, unless
-    ``exactly`` has the sizes of an earlier fit. With ``together``, the two smallest run at the same
-    time. ``name`` is the prefix under which the case records these runs.
+    If the cluster cannot sustain the load at a ``planned`` size, smaller sizes are tried. To repeat
+    an earlier fit without such substitutes, pass its sizes as ``exactly``.
+
+    If ``together`` is true, the two smallest sizes run in parallel. ``name`` is the prefix of the
+    series ids in the case.
     """
 
     case: Case
@@ -152,9 +154,11 @@ class Ladder:
         return Answer(UNCLEAR, why)
 
     def _next(self, carried: Sequence[int], failed: Sequence[int]) -> int | None:
-        """Return the next size to run, given those that handled their load and those that failed.
+        """Return the next size to run, or None if no size is left.
 
-        That is the next planned one, or a smaller substitute after a failure; None if none is left.
+        ``carried`` lists the sizes that sustained their load, and ``failed`` lists the sizes that
+        did not. The planned sizes are used until a size fails. After a failure, smaller sizes are
+        tried if the fit still needs more points.
         """
         if not failed:
             return next(iter((self.exactly or self.planned)[len(carried) :]), None)
@@ -184,7 +188,10 @@ class Ladder:
 
 
 def why_unusable(bundle: Bundle) -> str | None:
-    """Return why a run is of no use for a fit, as the end of a sentence; None if it is."""
+    """Return why a run cannot be used for a fit, or None if the run is usable.
+
+    The text is worded to follow an opening such as "With 1000 users,".
+    """
     verdict = cached_verdict(bundle.root)
     if (short := scaling.shortfall(bundle) or _undelivered(bundle, verdict)) is None:
         invalid_reason = validity.why_invalid(verdict)
@@ -299,11 +306,13 @@ def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -
 
 
 def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> str | None:
-    """Return why a fix has not removed a finding; None if it has.
+    """Return why a fix has not removed the finding ``cost``, or None if the finding is gone.
 
-    ``after`` is the fit of its runs, and ``value`` what the finding costs at their largest size. A
-    fix also fails if the growth moved to another function, if the new fit could measure less, or if
-    a sampled cost has hardly fallen.
+    ``after`` is the fit of the runs with the fix. ``value`` is the finding's cost in the largest of
+    those runs.
+
+    The fix is also rejected if the growth moved to another function, if the new fit lacks evidence
+    that the old fit had, or if a cost from a sampled profile has hardly fallen.
     """
     if unseen := [text for text in after.unknown if text not in before.fit.unknown]:
         return unseen[0]
