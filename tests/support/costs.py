@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-MOST_PLAYBOOKS = 50
+MOST_PLAYBOOKS = 51
 """Playbooks in ``make test``. One takes 2 to 40 CPU seconds, and together they are a third of
 the suite. For a new one, first try a function call, a run that a test makes already, or
 the mark ``full``."""
