@@ -1,6 +1,11 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the healthy baseline of a stack. Other scenarios only run if there is one."""
+"""Action plugin that requires a healthy baseline before another scenario runs.
+
+A baseline is a recent run of the ``smoke-default`` scenario on the same cluster. If a baseline has
+to run first, the plugin returns the request for that run. If the baseline is unhealthy, the plugin
+refuses the run that the user asked for.
+"""
 
 from __future__ import annotations
 

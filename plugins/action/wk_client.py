@@ -1,6 +1,10 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Starts the verifying client on the controller, and lets it complete its history."""
+"""Action plugin that starts and stops the verifying client on the Ansible controller.
+
+The verifying client records every message that it sends and receives, so that lost or duplicate
+messages can be detected after the run.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Starts the collector on a host, follows its progress, and fetches the evidence."""
+"""Action plugin that starts the collector, shows its progress and downloads its results.
+
+The collector is a background process that gathers metrics, logs and profiles on one host.
+"""
 
 from __future__ import annotations
 

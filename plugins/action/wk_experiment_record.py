@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the finding of a case into a checkout."""
+"""Action plugin that documents the result of an investigation in a WuKongIM checkout."""
 
 from __future__ import annotations
 

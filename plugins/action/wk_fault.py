@@ -1,6 +1,10 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Injects the requested fault into the nodes of a host, and heals it."""
+"""Action plugin that injects a fault, such as a crash, into the nodes on one host.
+
+The plugin then undoes the fault, for example by starting the crashed node again. Only the ``kill``
+fault is permanent.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the module of the same name, and adds the offset of the host's clock."""
+"""Action plugin that runs the ``wk_host_probe`` module and measures the host's clock offset."""
 
 from __future__ import annotations
 

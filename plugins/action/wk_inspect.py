@@ -1,6 +1,9 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the module of the same name, with the arguments that the driver chooses."""
+"""Action plugin that inspects the WuKongIM binaries and data on a host.
+
+The driver chooses the files to inspect, and the ``wk_inspect`` module reads them on the host.
+"""
 
 from __future__ import annotations
 

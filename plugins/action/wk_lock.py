@@ -1,6 +1,9 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Takes the lock of a stack, and renews it as long as the playbook runs."""
+"""Action plugin that locks a cluster, so that only one playbook can use it at a time.
+
+A background process renews the lock until the playbook exits.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs our modules that have no action plugin of their own; see meta/runtime.yml."""
+"""Default action plugin for the modules of this collection.
+
+meta/runtime.yml assigns this plugin to modules that do not need their own action plugin.
+"""
 
 from __future__ import annotations
 

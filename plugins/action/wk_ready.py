@@ -1,6 +1,10 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Waits until the nodes are ready and settled, or one keeps exiting; starts the simulators."""
+"""Action plugin that waits for the nodes to become ready and then starts the load simulators.
+
+The plugin normally also waits until the slot leaders stop changing. It stops waiting early if a
+node is in a crash loop.
+"""
 
 from __future__ import annotations
 

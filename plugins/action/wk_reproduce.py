@@ -1,6 +1,10 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Returns the request that repeats the run of a bundle; after that run, compares both."""
+"""Action plugin that repeats an earlier run and compares the results.
+
+The first call returns the request for the new run. The playbook performs that run and calls the
+plugin again, which then compares the new run with the original.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the extra vars, and returns the request that all later steps use."""
+"""Action plugin that validates the user's options and returns them as a request.
+
+All later tasks of the playbook read their settings from this request.
+"""
 
 from __future__ import annotations
 

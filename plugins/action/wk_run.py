@@ -1,6 +1,10 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Opens and closes runs, records failures, creates bundles, and finishes interrupted runs."""
+"""Action plugin that manages the life cycle of a run.
+
+The plugin records when a run starts, fails or ends, and it packs the collected evidence into a
+bundle. It also completes the bundles of earlier runs that were interrupted.
+"""
 
 from __future__ import annotations
 
@@ -128,7 +132,10 @@ class ActionModule(TriageAction):
 
 
 def read_secrets(file: str | None) -> list[str]:
-    """Return the lines of the user's file of secrets. Raises UsageError if it can't be read."""
+    """Read the secrets to redact from a file that has one secret per line.
+
+    Returns an empty list if no file is given. Raises UsageError if the file cannot be read.
+    """
     try:
         return Path(file).read_text("utf-8").splitlines() if file else []
     except (OSError, UnicodeDecodeError) as exc:
@@ -136,7 +143,10 @@ def read_secrets(file: str | None) -> list[str]:
 
 
 def reached(task_vars: Mapping[str, Any]) -> list[str]:
-    """Return the play's hosts, except for those that were unreachable when fetching evidence."""
+    """Return the hosts of the play that are still reachable.
+
+    A host counts as reachable unless Ansible failed to connect to it to download the evidence.
+    """
     return [
         host
         for host in task_vars["ansible_play_hosts_all"]
@@ -145,10 +155,11 @@ def reached(task_vars: Mapping[str, Any]) -> list[str]:
 
 
 def what_failed(hosts: Mapping[str, Mapping[str, Any]]) -> tuple[str, str]:
-    """Return the task that failed, and the error of each host.
+    """Return the name of the failed task and an error message that covers all hosts.
 
-    ``hosts`` has the variables of all hosts. Ansible stores there which failure a rescue handles,
-    and role run whether the host can still be reached.
+    ``hosts`` maps each host name to its Ansible variables. A task failure is read from
+    ``ansible_failed_result``, which Ansible sets in a ``rescue`` block. A lost connection is read
+    from ``run_answer``, which the ``run`` role sets.
     """
     found, task = Findings(), ""
     for host, variables in hosts.items():

@@ -1,6 +1,10 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Records the finished trial of a search, and returns the next one or the answer."""
+"""Action plugin that advances a search, such as ``bisect``, by one step.
+
+The plugin records the runs that have just finished. It then returns either the next runs to perform
+or the final result of the search.
+"""
 
 from __future__ import annotations
 

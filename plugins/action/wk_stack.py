@@ -1,6 +1,10 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans a stack for the tasks of role stack, and records what they made."""
+"""Action plugin that lets the ``stack`` role call the cluster's driver.
+
+The role first uses this plugin to plan where each process runs. After creating the cluster, the
+role uses the plugin again to write topology.json and stack.json.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the module of the same name, and passes it wkload, the program that controls the load."""
+"""Action plugin that sends the wkload program to a host and runs the ``wk_wkbench`` module.
+
+wkload controls WuKongIM's load generator, wkbench, during a run.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Terminal output of a triage: phases with elapsed time, full causes of failures, the verdict."""
+"""Callback plugin that replaces Ansible's default terminal output.
+
+The plugin prints a heading with the elapsed time for each phase of a run. It also prints the
+details of any failed task, and it ends with the verdict.
+"""
 
 from __future__ import annotations
 
@@ -63,7 +67,12 @@ SILENT = "wktriage_silent"
 
 
 def place_of(task: Any) -> tuple[list[str], str]:
-    """Return the roles of a task, innermost first, and its step: a stack's state, or its file."""
+    """Return ``(roles, step)``, which together select the progress heading for an Ansible task.
+
+    ``roles`` starts with the task's own role, followed by the roles that included it. ``step`` is
+    the task's ``stack_state`` variable. If that variable is not set, ``step`` is the name of the
+    task file without its extension.
+    """
     roles, state, item = [], None, task
     while item is not None:
         if role := getattr(item, "_role", None):
@@ -74,7 +83,10 @@ def place_of(task: Any) -> tuple[list[str], str]:
 
 
 class CallbackModule(DefaultCallback):
-    """Prints headings and results. Tasks print their progress themselves, through Display."""
+    """Prints the phase headings, the errors and the final result of a playbook.
+
+    Progress within a task is printed by the task's action plugin instead.
+    """
 
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "stdout"

@@ -1,8 +1,11 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Filters from a bundle to its verdict, and from a verdict to its summary.
+"""The Jinja filters ``classify`` and ``summary``.
 
-Ansible doesn't evaluate what a filter returns, so text from evidence stays text.
+``classify`` analyzes a run and returns its verdict. ``summary`` formats a verdict as Markdown.
+
+Ansible never evaluates the result of a filter as a template, so it is safe for a verdict to quote
+untrusted log lines.
 """
 
 from __future__ import annotations

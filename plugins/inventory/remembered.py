@@ -1,6 +1,6 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""The default inventory: the one that the user's first run had."""
+"""Inventory plugin that loads the user's saved inventory when ``-i`` is not given."""
 
 from __future__ import annotations
 

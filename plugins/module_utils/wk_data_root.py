@@ -1,9 +1,12 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks, creates, measures and empties the harness's data root.
+"""Manages the data root, the directory that holds the data directories of the nodes.
 
-Used by modules on hosts, and on the controller as ``wkhost``. Standard library only,
-Python 3.8.
+wktriage writes a marker file into each data root that it creates. It only deletes data from a
+directory that has this marker.
+
+Ansible modules run this code on remote hosts, so it must use only the Python 3.8 standard library.
+The controller imports it from the ``wkhost`` package.
 """
 
 from __future__ import annotations
@@ -20,13 +23,17 @@ MARKER = ".wktriage-data-root"
 
 
 class DataRootError(Exception):
-    """The harness must not use this directory; the message says why and what to do."""
+    """Raised when a directory cannot safely be used or emptied as the nodes' data root."""
 
 
 def check(data_root: str, wipe: bool) -> None:
-    """Raise DataRootError if the harness must not use the directory, or with ``wipe`` not empty it.
+    """Raise DataRootError if a path is unsafe for storing the nodes' data.
 
-    It may if the directory doesn't exist, is empty, or has the marker file.
+    The path must not be a file, a symbolic link, ``/`` or the user's home directory. It does not
+    have to exist.
+
+    Pass ``wipe=True`` if the directory is going to be emptied. A directory that contains files must
+    then also contain wktriage's marker file.
     """
     if os.path.islink(data_root):
         raise DataRootError("data_root %s is a symbolic link: use the directory itself" % data_root)
@@ -47,7 +54,7 @@ def check(data_root: str, wipe: bool) -> None:
 
 
 def check_unused(data_root: str) -> None:
-    """Raise DataRootError if nodes run on this data, as the locks of their stores show."""
+    """Raise DataRootError if a running node holds a database lock inside ``data_root``."""
     for path in glob.glob(os.path.join(glob.escape(str(data_root)), "*", "*", "LOCK")):
         try:
             fd = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
@@ -66,7 +73,10 @@ def check_unused(data_root: str) -> None:
 
 
 def has_marker(data_root: str) -> bool:
-    """Return whether the marker exists as a regular file. A link to one does not count."""
+    """Return whether a directory contains the file that marks it as owned by wktriage.
+
+    The marker must be a regular file, not a symbolic link.
+    """
     try:
         return stat.S_ISREG(os.lstat(os.path.join(data_root, MARKER)).st_mode)
     except OSError:
@@ -74,7 +84,10 @@ def has_marker(data_root: str) -> bool:
 
 
 def prepare(data_root: str, nodes: Sequence[str], project: str) -> None:
-    """Create the data root with a directory for each node, and with its marker if it was empty."""
+    """Create the data root and one subdirectory for each node.
+
+    If the data root is new or empty, a marker file is added that allows wktriage to empty it later.
+    """
     os.makedirs(data_root, exist_ok=True)
     if not has_marker(data_root) and not os.listdir(data_root):
         marker = {"what": "data of the WuKongIM triage harness", "project": project}
@@ -85,7 +98,10 @@ def prepare(data_root: str, nodes: Sequence[str], project: str) -> None:
 
 
 def data_files(data_root: str, nodes: Sequence[str]) -> Iterator[str]:
-    """Yield the sorted paths of the nodes' data files, without logs. Raises OSError."""
+    """Yield the paths of the nodes' data files in a fixed order, skipping the log directories.
+
+    Raises OSError if a directory cannot be read.
+    """
 
     def give_up(exc: OSError) -> Any:
         raise exc
@@ -99,9 +115,9 @@ def data_files(data_root: str, nodes: Sequence[str]) -> Iterator[str]:
 
 
 def data_bytes(data_root: str, nodes: Sequence[str]) -> int | None:
-    """Return the size of the nodes' data in bytes; None if it can't be read.
+    """Return the total size of the nodes' data files in bytes, or None if they are unreadable.
 
-    Zero means ``clean``.
+    Log files are not counted.
     """
     try:
         return sum(os.lstat(path).st_size for path in data_files(data_root, nodes))
@@ -110,11 +126,17 @@ def data_bytes(data_root: str, nodes: Sequence[str]) -> int | None:
 
 
 def wipe(data_root: str, as_root: Callable[[str, list[str]], object] | None = None) -> bool:
-    """Empty the data root, except for its marker; return whether anything was removed.
+    """Delete everything in the data root except wktriage's marker file.
 
-    Containers write files as root. If the caller can't delete them, ``as_root`` is called with the
-    directory and the names in it. Raises DataRootError if there is no marker, if nodes run on the
-    data, or if both ways fail.
+    Containers create files as root, so the current user might be unable to delete some entries. In
+    that case, ``as_root(data_root, names)`` is called to delete them.
+
+    Returns:
+        True if anything was deleted.
+
+    Raises:
+        DataRootError: The directory does not belong to wktriage, a node is still using it, or some
+            files could not be deleted.
     """
     check(data_root, wipe=True)
     check_unused(data_root)
@@ -149,9 +171,18 @@ def provide(
     project: str,
     as_root: Callable[[str, list[str]], object] | None = None,
 ) -> dict[str, Any]:
-    """Create the nodes' directories, which mode ``clean`` empties; return ``diff`` and ``report``.
+    """Set up the nodes' data directories under ``root`` for a new run.
 
-    Raises DataRootError like :func:`wipe`, and OSError.
+    If ``mode`` is ``clean``, the existing data is deleted first with :func:`wipe`. Nothing is
+    changed in Ansible's check mode.
+
+    Returns:
+        A dict with two keys. ``diff`` lists the directory before and after the change. ``report``
+            contains the size of the data that the run starts with.
+
+    Raises:
+        DataRootError: The directory is unsafe to use, is still in use, or cannot be emptied.
+        OSError: A directory cannot be read or created.
     """
     clean = mode == "clean"
     check(root, wipe=clean)

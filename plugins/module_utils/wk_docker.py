@@ -1,9 +1,9 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs docker commands and reads their output.
+"""Runs docker commands and parses their output.
 
-Used by modules on hosts, and on the controller as ``wkhost``. Standard library only,
-Python 3.8.
+Ansible modules run this code on remote hosts, so it must use only the Python 3.8 standard library.
+The controller imports it from the ``wkhost`` package.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ MOUNTS = "{{.Names}} {{.Mounts}}"
 
 
 class DockerError(Exception):
-    """A docker command failed or must not be run; the message says why."""
+    """Raised when a docker command fails or would be unsafe to run."""
 
 
 def run(
@@ -33,9 +33,12 @@ def run(
     env: Mapping[str, str] | None = None,
     stdin: str = "",
 ) -> str:
-    """Run ``docker ARGS`` (timeout in seconds); return stdout. Raises DockerError.
+    """Run the ``docker`` command with the given arguments and return its standard output.
 
-    The command on PATH is used instead of the API, for contexts and Docker Desktop.
+    Using the command instead of the Docker API means that Docker contexts and Docker Desktop work
+    without extra configuration.
+
+    Raises DockerError if the command is missing, fails, or takes longer than ``timeout`` seconds.
     """
     try:
         done = subprocess.run(
@@ -67,7 +70,7 @@ def run(
 
 
 def check_engine() -> None:
-    """Raise DockerError with a remedy unless the daemon answers and Compose is installed."""
+    """Raise DockerError if the Docker daemon does not respond or Compose is not installed."""
     try:
         run(["version", "--format", "{{.Server.Version}}"], timeout=15)
     except DockerError as exc:
@@ -86,7 +89,11 @@ def check_engine() -> None:
 
 
 def containers(project: str | None = None, running_only: bool = False) -> list[dict[str, Any]]:
-    """Return docker inspect of all containers, or of those of a project. Raises DockerError."""
+    """Return the ``docker inspect`` output for each container on this host.
+
+    Pass ``project`` to list only the containers of one Compose project. Raises DockerError if a
+    docker command fails.
+    """
     args = ["ps", "--quiet", "--no-trunc", *([] if running_only else ["--all"])]
     if project is not None:
         args += ["--filter", "label=%s=%s" % (PROJECT_LABEL, project)]
@@ -95,12 +102,12 @@ def containers(project: str | None = None, running_only: bool = False) -> list[d
 
 
 def services(project: str) -> dict[str, dict[str, Any]]:
-    """Return the containers of a Compose project by service."""
+    """Map each service name of a Compose project to its container's ``docker inspect`` output."""
     return {label(each, SERVICE_LABEL): each for each in containers(project)}
 
 
 def image(name: str) -> dict[str, Any] | None:
-    """Return docker inspect of an image; None if it doesn't exist."""
+    """Return the ``docker inspect`` output for an image, or None if the image does not exist."""
     try:
         return dict(json.loads(run(["image", "inspect", name], timeout=30))[0])
     except DockerError as exc:
@@ -110,12 +117,15 @@ def image(name: str) -> dict[str, Any] | None:
 
 
 def label(inspected: Mapping[str, Any], name: str) -> str:
-    """Return a label of an inspected container or image, or an empty string."""
+    """Return a label's value from ``docker inspect`` output, or "" if the label is not set."""
     return str(((inspected.get("Config") or {}).get("Labels") or {}).get(name, ""))
 
 
 def summary(container: Mapping[str, Any]) -> dict[str, Any]:
-    """Return what the controller needs of a container: not its variables, which may be secret."""
+    """Extract a container's identity and published ports from its ``docker inspect`` output.
+
+    Environment variables are left out because they can contain secrets.
+    """
     asked = (container.get("HostConfig") or {}).get("PortBindings") or {}
     # For a range ("8000-8010"), NetworkSettings has the port that Docker chose.
     taken = (container.get("NetworkSettings") or {}).get("Ports") or {}
@@ -135,7 +145,10 @@ def summary(container: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def own_containers(project: str) -> list[dict[str, Any]]:
-    """Return a project's containers. Raises DockerError if the harness did not create them all."""
+    """Return the ``docker inspect`` output for each container of a Compose project.
+
+    Raises DockerError if the project has a container that wktriage did not create.
+    """
     found = containers(project)
     unowned = [each["Name"].lstrip("/") for each in found if not label(each, OWNER_LABEL)]
     if unowned:
@@ -147,9 +160,10 @@ def own_containers(project: str) -> list[dict[str, Any]]:
 
 
 def down(project: str) -> bool:
-    """Stop and remove a project of the harness, but keep its data; return whether it existed.
+    """Stop and remove the containers of a Compose project that wktriage created.
 
-    Needs no compose file. Raises DockerError.
+    The nodes' data is kept. Returns False if the project has no containers. Raises DockerError if a
+    docker command fails or if someone else created one of the containers.
     """
     found = own_containers(project)
     if not found:
@@ -168,9 +182,10 @@ def down(project: str) -> bool:
 
 
 def check_unmounted(folder: str) -> None:
-    """Raise DockerError if a running container has mounted this directory, or one in it.
+    """Raise DockerError if a running container mounts ``folder`` or a path inside it.
 
-    The locks of its stores don't show that to a user who can't read the containers' files.
+    This check detects data that is in use even when the current user has no permission to read the
+    nodes' lock files.
     """
     top = os.path.realpath(folder) + "/"
     for line in run(["ps", "--no-trunc", "--format", MOUNTS], timeout=30).splitlines():
@@ -188,7 +203,7 @@ def check_unmounted(folder: str) -> None:
 
 
 def remove_as_root(image_name: str, folder: object, entries: Sequence[str]) -> None:
-    """Remove entries of a directory that containers wrote as root, with a container's ``rm``."""
+    """Delete root-owned files from ``folder`` by running ``rm -rf`` in a temporary container."""
     paths = ["/wktriage-data/" + entry for entry in entries]
     _run_as_root(image_name, folder, "/bin/rm", "-rf", "--", *paths)
 

@@ -1,14 +1,15 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Tells from /debug/cluster whether the leaders of the slots are where they will stay.
+"""Detects when the slot leaders of a new cluster have stopped changing.
 
-This works around a defect of WuKongIM: a slot's new leader starts without presence routes, so
-users who connected before it took over get no deliveries until their next heartbeat. And leaders
-still move after /readyz answers: every 5 s, each node hands one slot to its preferred leader.
+A slot is a partition of WuKongIM's metadata. When a slot gets a new leader, a defect in WuKongIM
+makes connected users miss deliveries until their next heartbeat. The load should therefore start
+only after the leaders are stable. Waiting for /readyz is not enough, because a ready node still
+transfers one slot to its preferred leader every 5 seconds.
 
-The API does not name the preferred leaders, but the controller deals the slots to the nodes in
-turn (pkg/controller/planner/bootstrap.go). So the leaders 2 1 3 2 1 3 2 will stay, and those in
-2 1 3 3 1 3 2 will not, although they are spread just as evenly.
+The API does not report the preferred leaders, but WuKongIM assigns them round-robin (see
+pkg/controller/planner/bootstrap.go). This module looks for that pattern in /debug/cluster. For
+example, the leader sequence 2 1 3 2 1 3 2 is stable, while 2 1 3 3 1 3 2 will still change.
 """
 
 from __future__ import annotations
@@ -20,16 +21,17 @@ UNCHANGED_SECONDS = 11.0
 
 
 class Leaders:
-    """Follows the leaders of one cluster."""
+    """Tracks the slot leaders of one cluster to detect when they stop changing."""
 
     def __init__(self) -> None:
         self._last: set[tuple[int, int, int]] = set()
         self._changed_at = 0.0
 
     def why_unsettled(self, views: list[dict[str, Any]], now: float) -> str | None:
-        """Return None if they have settled, given the nodes' answers at ``now`` (seconds).
+        """Return the reason why the slot leaders are not stable yet, or None if they are stable.
 
-        Raises KeyError or TypeError for an answer of another shape.
+        ``views`` contains each node's response from /debug/cluster. ``now`` is the current
+        monotonic time in seconds. Raises KeyError or TypeError if a response is malformed.
         """
         slots = [slot for view in views for slot in view["slots"]]
         terms = {(slot["slot_id"], slot["leader_id"], slot["term"]) for slot in slots}

@@ -1,12 +1,18 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""The lock of a stack on its host, and the process that keeps it while the controller lives.
+"""Locks a cluster on its host, so that only one Ansible controller can use it at a time.
 
-The lock is a file with its holder's name. The keeper process locks it with ``flock``, so it never
-outlives that process. The controller renews its lease by touching the file. It removes the file at
-the end, or makes it read-only to have the run stopped. The run is also stopped when the lease
-expires: collectors finish, then load and nodes are stopped. Evidence and data are kept.
-Standard library only, Python 3.8.
+The lock is a file that identifies the controller. A background process on the host, called the
+keeper, holds an ``flock`` on this file. The controller signals the keeper through the file:
+
+- Touching the file renews the lock for another ``LEASE_SECONDS``.
+- Deleting the file releases the lock.
+- Making the file read-only tells the keeper to stop the run.
+
+The keeper also stops the run if the lock is not renewed in time. The collected evidence and the
+nodes' data are kept.
+
+This module runs on remote hosts, so it must use only the Python 3.8 standard library.
 """
 
 from __future__ import annotations
@@ -38,11 +44,11 @@ LENGTH = 600
 
 
 class LockHeldError(Exception):
-    """Another controller uses the stack; the message says who, and what to do."""
+    """Raised when another wktriage process has locked the cluster."""
 
 
 def read_holder(fd: int) -> dict[str, Any]:
-    """Return the holder from an open lock file; empty if it has none."""
+    """Read the owner's details from an open lock file. Return ``{}`` if the file is invalid."""
     with contextlib.suppress(OSError, ValueError):
         holder = json.loads(os.pread(fd, LENGTH, 0).decode("utf-8", "replace"))
         if isinstance(holder, dict):
@@ -58,7 +64,7 @@ def describe(holder: dict[str, Any]) -> str:
 
 
 def is_at(path: str, fd: int) -> bool:
-    """Return whether the open file is still the one at this path."""
+    """Return whether ``path`` and the file descriptor ``fd`` refer to the same file."""
     try:
         return os.path.samestat(os.lstat(path), os.fstat(fd))
     except OSError:
@@ -66,7 +72,10 @@ def is_at(path: str, fd: int) -> bool:
 
 
 def create(path: str, holder: dict[str, Any]) -> int | None:
-    """Create a lock file that is locked from the start; None if there is one already."""
+    """Atomically create and lock a file that identifies ``holder`` as its owner.
+
+    Returns the open file descriptor, or None if the file already exists.
+    """
     fresh = "%s.%s" % (path, os.urandom(8).hex())
     fd = os.open(fresh, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o644)
     try:
@@ -82,12 +91,19 @@ def create(path: str, holder: dict[str, Any]) -> int | None:
 
 
 def write_holder(fd: int, holder: dict[str, Any]) -> None:
-    """Write the holder in one step, so that others never read a partial one."""
+    """Write the owner's details to an open lock file.
+
+    The record has a fixed length and is written in one call, so readers never see half a record.
+    """
     os.pwrite(fd, json.dumps(holder).ljust(LENGTH).encode("ascii")[:LENGTH], 0)
 
 
 def lock(path: str, holder: dict[str, Any]) -> int | None:
-    """Take a lock; return its descriptor, or None if this holder has it. Raises LockHeldError."""
+    """Acquire the lock file at ``path`` and return its open file descriptor.
+
+    Returns None if ``holder`` already owns the lock. If someone else owns the lock, this function
+    waits a limited time for its release and then raises LockHeldError.
+    """
     began = time.monotonic()
     while True:
         fd = create(path, holder)
@@ -126,13 +142,22 @@ def lock(path: str, holder: dict[str, Any]) -> int | None:
 
 
 def take(files: list[str], holder: dict[str, Any], host_dir: str, project: str) -> bool:
-    """Take all of these locks and start their keeper; return False if this holder has them already.
+    """Acquire all lock files of a cluster and start a background process that holds them.
 
-    Creates the directory of the first lock. If the lease expires, the keeper stops the stack
-    ``project`` and its collectors in ``host_dir``.
+    If the controller stops renewing the first lock file, the background process stops the cluster.
 
-    Raises LockHeldError if another controller has one of the locks, OSError if one can't be
-    created.
+    Args:
+        files: The paths of the lock files.
+        holder: The details of the new owner, including a unique ``id``.
+        host_dir: wktriage's working directory on this host.
+        project: The name of the cluster.
+
+    Returns:
+        True if the locks were acquired, or False if the same owner already held them.
+
+    Raises:
+        LockHeldError: Another controller holds one of the locks.
+        OSError: A lock file cannot be created.
     """
     taken: list[tuple[str, int]] = []
     os.makedirs(os.path.dirname(files[0]), exist_ok=True)
@@ -160,7 +185,10 @@ def take(files: list[str], holder: dict[str, Any], host_dir: str, project: str) 
 
 
 def release_all(taken: list[tuple[str, int]]) -> None:
-    """Remove lock files that are still ours."""
+    """Delete the lock files in ``taken``, a list of (path, file descriptor) pairs.
+
+    A file is skipped if another process has replaced it in the meantime.
+    """
     for path, fd in taken:
         if is_at(path, fd):
             with contextlib.suppress(OSError):
@@ -168,9 +196,10 @@ def release_all(taken: list[tuple[str, int]]) -> None:
 
 
 def detach(kept: list[int]) -> None:
-    """Continue in a detached process, and close all file descriptors except for the ``kept`` ones.
+    """Turn the current process into a daemon.
 
-    The caller's parent would otherwise wait for the pipes that this process has inherited.
+    Every file descriptor that is not listed in ``kept`` is redirected to /dev/null. Otherwise, the
+    parent process would keep waiting for the inherited pipes to close.
     """
     os.setsid()
     if os.fork():
@@ -182,7 +211,11 @@ def detach(kept: list[int]) -> None:
 
 
 def keep(taken: list[tuple[str, int]], host_dir: str, project: str) -> None:
-    """Keep the locks while the first one exists. If it is not renewed, stop the run."""
+    """Hold the locks until the controller deletes the first lock file.
+
+    ``taken`` lists the locks as (path, file descriptor) pairs. If the controller stops renewing the
+    first file or makes it read-only, this function stops the cluster and releases the locks.
+    """
     path, fd = taken[0]
     renewed, heard = os.fstat(fd).st_mtime_ns, time.monotonic()
     while is_at(path, fd):
@@ -198,7 +231,10 @@ def keep(taken: list[tuple[str, int]], host_dir: str, project: str) -> None:
 
 
 def end(host_dir: str, project: str) -> None:
-    """Let collectors finish, then stop load and nodes of a stack. Their files are kept."""
+    """Stop the load generator and the nodes of a cluster, keeping their data.
+
+    The evidence collectors first get up to ``COLLECT_SECONDS`` to finish their work.
+    """
     top = os.path.join(host_dir, ".processes", project)
     wk_supervisor.forbid_starts(top)
     patience = time.monotonic() + COLLECT_SECONDS
@@ -230,7 +266,7 @@ def end(host_dir: str, project: str) -> None:
 
 
 def running_containers(host_dir: str, project: str) -> list[str]:
-    """Return the ids of the stack's running containers; none if Docker doesn't answer."""
+    """Return the IDs of the cluster's running containers, or an empty list if Docker fails."""
     if os.path.isdir(os.path.join(host_dir, ".compose", project)):
         with contextlib.suppress(wk_docker.DockerError):
             return [c["Id"] for c in wk_docker.own_containers(project) if c["State"]["Running"]]
@@ -238,7 +274,7 @@ def running_containers(host_dir: str, project: str) -> list[str]:
 
 
 def collectors(host_dir: str, project: str) -> list[str]:
-    """Return the directories of a stack's collectors on this host."""
+    """Return the output directory of each evidence collector for ``project`` on this host."""
     found = []
     for path in glob.glob(glob.escape(host_dir) + "/.work/*/collector/*/spec.json"):
         with contextlib.suppress(OSError, ValueError), open(path, encoding="utf-8") as source:
@@ -248,7 +284,7 @@ def collectors(host_dir: str, project: str) -> list[str]:
 
 
 def still_collects(out: str) -> bool:
-    """Ask a collector to finish early; return whether it is still running."""
+    """Ask the collector in directory ``out`` to stop, and return whether it is still running."""
     reason = "the controller ended before the run did"
     command = [sys.executable, out + "/collector.pyz", "stop", out, reason]
     asked = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)

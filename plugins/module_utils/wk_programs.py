@@ -1,13 +1,18 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Describes WuKongIM's binaries, on a host or in a container.
+"""Identifies WuKongIM binaries on a host, in a container or in an image.
 
-This code knows nothing about versions. The controller says what to look for in a *query*:
-``markers`` are strings to find, and a binary that contains ``version_marker`` is called with
-``version_arguments``. A *description* has the ``sha256``, the ``markers`` that were found and the
-``version``, which may be None.
+The caller passes a ``query`` dict that says what to look for:
 
-Used by modules on hosts, and on the controller as ``wkhost``. Standard library only, Python 3.8.
+- ``markers`` lists the strings to search for in the binary.
+- ``version_marker`` is a string that only occurs in binaries that can print their version.
+- ``version_arguments`` lists the arguments that make such a binary print its version.
+
+The result contains the binary's ``sha256``, the ``markers`` that were found, and the ``version``,
+which is None if it is unknown.
+
+Ansible modules run this code on remote hosts, so it must use only the Python 3.8 standard library.
+The controller imports it from the ``wkhost`` package.
 """
 
 from __future__ import annotations
@@ -28,9 +33,13 @@ _NOT_IN_CONTAINER = re.compile("No such container:path|Could not find the file")
 
 
 def describe(path: str, query: Mapping[str, Any], command: Sequence[str] = ()) -> dict[str, Any]:
-    """Return the description of a binary. Raises OSError if it can't be read.
+    """Return a dict with the ``sha256``, ``version`` and ``markers`` of a binary.
 
-    ``command`` runs the binary, if its path alone does not.
+    ``markers`` lists the strings from ``query["markers"]`` that occur in the file. The version is
+    found by running the binary. Pass ``command`` if the binary must be started in another way, such
+    as through ``docker run``.
+
+    Raises OSError if the file cannot be read.
     """
     with open(path, "rb") as source:
         content = source.read()
@@ -59,10 +68,12 @@ def _printed_version(command: list[str]) -> str | None:
 def in_container(
     container: Mapping[str, Any], path: str, query: Mapping[str, Any], known: dict[str, Any]
 ) -> dict[str, Any] | None:
-    """Return the description of a container's binary; None if it has none at this path.
+    """Run :func:`describe` on a binary inside a container. Return None if the file is missing.
 
-    The binary is copied out, since images may have no tools. ``known`` caches the results by image
-    id and path, and is updated. Raises DockerError.
+    The binary is first copied to the host, because the image might have no tools to inspect it. The
+    dict ``known`` is a cache of results, which this function reads and updates.
+
+    Raises DockerError if the binary cannot be copied.
     """
     # A mounted binary can change while the image stays the same.
     if any((path + "/").startswith(mount["Destination"] + "/") for mount in container["Mounts"]):
@@ -87,7 +98,11 @@ def in_container(
 def in_image(
     name: str, paths: Sequence[str], query: Mapping[str, Any], known: dict[str, Any]
 ) -> dict[str, Any]:
-    """Return :func:`in_container` by path for an image; empty if the image does not exist."""
+    """Identify the binaries at the given paths in a Docker image.
+
+    Returns a dict that maps each path to its result from :func:`in_container`. The dict is empty if
+    the image does not exist.
+    """
     image = wk_docker.image(name)
     if image is None:
         return {}

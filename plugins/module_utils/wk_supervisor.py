@@ -1,12 +1,19 @@
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps one process of the stack running on its host, and acts on it.
+"""A small process supervisor for WuKongIM nodes and load generators.
 
-Ansible modules import this file, and a copy of it on the host is the program that verbs name:
-``wk_supervisor.py VERB DIRECTORY``. A process has a directory: ``process.json`` (what to run),
-``output.log``, ``wanted`` while it is meant to run, ``restarts`` with a byte for each time it ended
-by itself, and ``pid``, which its supervisor and the process itself keep locked as long as one of
-them lives. Standard library only, Python 3.8.
+Ansible modules import this file. It is also installed on each host as a script that you can run,
+for example, as ``wk_supervisor.py restart DIRECTORY``.
+
+Each supervised process has its own directory with these files:
+
+- ``process.json`` contains the command line and the environment.
+- ``output.log`` receives standard output and standard error.
+- ``wanted`` exists for as long as the process should be kept running.
+- ``restarts`` grows by one byte each time the process exits unexpectedly.
+- ``pid`` contains the process ID. It is locked while the process or its supervisor is alive.
+
+This module must use only the Python 3.8 standard library.
 """
 
 from __future__ import annotations
@@ -34,11 +41,11 @@ PASSED = ("HOME", "LANG", "LC_ALL", "PATH", "TMPDIR", "TZ")
 
 
 class ProcessError(Exception):
-    """An action on a process failed; the message says why and what to do."""
+    """Raised when a supervised process cannot be started, signaled, stopped or removed."""
 
 
 def is_locked(path: str) -> bool:
-    """Return whether a process holds an exclusive ``flock`` on a file, which may be missing."""
+    """Return whether a file exists and some process holds an exclusive ``flock`` on it."""
     try:
         with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
             fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
@@ -48,7 +55,7 @@ def is_locked(path: str) -> bool:
 
 
 class Process:
-    """A process of the stack, identified by its directory."""
+    """A supervised node or load generator whose state is stored in a directory."""
 
     def __init__(self, directory: str) -> None:
         self.directory = os.path.abspath(directory)
@@ -56,11 +63,14 @@ class Process:
         self.log_file = self.path("output.log")
 
     def path(self, name: str) -> str:
-        """Return the path of a file of this process."""
+        """Return the path of the file ``name`` in this process's directory."""
         return os.path.join(self.directory, name)
 
     def spec(self) -> dict[str, Any]:
-        """Return the contents of process.json: argv, env, stop_seconds."""
+        """Read process.json, which contains ``argv``, ``env`` and ``stop_seconds``.
+
+        Raises ProcessError if the file is missing or invalid.
+        """
         try:
             with open(self.path("process.json"), encoding="utf-8") as source:
                 return dict(json.load(source))
@@ -72,13 +82,13 @@ class Process:
         return is_locked(self.path("pid"))
 
     def pid(self) -> int | None:
-        """Return its pid while it is running."""
+        """Return the process ID, or None if the process is not running."""
         with contextlib.suppress(OSError, ValueError), open(self.path("pid")) as pid:
             return int(pid.read()) if self.alive() else None
         return None
 
     def state(self) -> str:
-        """Return running, paused or exited, as the operating system reports it."""
+        """Return the state of the process, which is "running", "paused" or "exited"."""
         pid, letter = self.pid(), ""
         if pid is not None and os.path.isdir("/proc/self"):
             with contextlib.suppress(OSError), open("/proc/%d/stat" % pid) as stat:
@@ -98,10 +108,12 @@ class Process:
             os.close(directory)
 
     def start(self, secrets: dict[str, str] | None = None) -> bool:
-        """Start the process if it isn't running; return whether it was started.
+        """Start the process and return True, or return False if it is already running.
 
-        ``secrets`` are variables for its environment that are written to no file.
-        Raises ProcessError if it can't be executed. Dying at once is evidence, not an error.
+        ``secrets`` contains extra environment variables that are never written to disk.
+
+        Raises ProcessError if the program cannot be executed. A crash right after the start does
+        not raise an error, because wktriage should go on to diagnose that crash.
         """
         with self._turn():
             if self.alive():
@@ -126,10 +138,11 @@ class Process:
             raise ProcessError("%s did not start: %s" % (self.name, output.splitlines()[-1]))
 
     def supervise(self) -> None:
-        """Run the process in the background, and restart it when it ends, until it is stopped.
+        """Fork a supervisor that runs the program and restarts it whenever it exits.
 
-        Returns at once in the calling process. Standard output is closed once the process runs, or
-        has the reason why it can't be executed.
+        In the parent process, this method returns immediately. The supervisor closes its original
+        standard output after starting the program, so the launcher can wait for end-of-file. Call
+        :meth:`begin_stop` to end the restarts.
         """
         spec = self.spec()
         if os.fork():
@@ -169,7 +182,10 @@ class Process:
                     time.sleep(POLL_SECONDS)
 
     def send(self, number: int) -> None:
-        """Send a signal to the process and its children. Raises ProcessError if it has ended."""
+        """Send a signal to the process and its children.
+
+        Raises ProcessError if the process is not running.
+        """
         pid = self.pid()
         try:
             if pid is not None:
@@ -189,7 +205,11 @@ class Process:
             self.send(signal.SIGCONT)
 
     def finish_stop(self) -> None:
-        """Wait until the process has ended; kill it after its stop_seconds."""
+        """Wait for the process to exit after a call to :meth:`begin_stop`.
+
+        The process is killed if it takes longer than the ``stop_seconds`` in its process.json.
+        Raises ProcessError if even SIGKILL does not end the process.
+        """
         end = time.monotonic() + self.spec()["stop_seconds"]
         kill = end + KILL_SECONDS
         while self.alive():
@@ -202,7 +222,7 @@ class Process:
 
 
 def write(path: str, text: str, mode: int = 0o644) -> None:
-    """Write a small file in one step. Only the holder of the stack's lock may call this."""
+    """Write a text file atomically. The caller must hold the cluster's lock."""
     fresh = path + ".new"
     with open(os.open(fresh, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "w") as out:
         out.write(text)
@@ -213,7 +233,11 @@ def write(path: str, text: str, mode: int = 0o644) -> None:
 
 
 def make_directory(top: str) -> None:
-    """Create a directory with a marker file that names the topmost directory that was created."""
+    """Create the directory ``top`` and add a file that marks it as owned by wktriage.
+
+    Missing parent directories are also created. The marker file records where the new directories
+    begin, so that :func:`remove_directory` can delete them again.
+    """
     first = os.path.abspath(top)
     while not os.path.lexists(os.path.dirname(first)):
         first = os.path.dirname(first)
@@ -222,9 +246,10 @@ def make_directory(top: str) -> None:
 
 
 def remove_directory(top: str) -> None:
-    """Remove a directory with our marker, and empty parents that were created for it.
+    """Delete a directory that :func:`make_directory` created.
 
-    Raises ProcessError if it has no marker.
+    Parent directories that were created with it are also deleted if they are empty. Raises
+    ProcessError if the directory lacks wktriage's marker file.
     """
     check_ours(top)
     with open(os.path.join(top, MARKER), encoding="utf-8", errors="replace") as source:
@@ -238,13 +263,16 @@ def remove_directory(top: str) -> None:
 
 
 def install(top: str) -> None:
-    """Write this file into a stack's directory, as its program. Here it may be inside a zip."""
+    """Copy this module into the directory ``top``, so that it can be run as a script.
+
+    The source is read through the module loader, because Ansible ships modules in a zip file.
+    """
     loader: Any = sys.modules[__name__].__loader__
     write(os.path.join(top, PROGRAM), loader.get_data(__file__).decode("utf-8"))
 
 
 def check_ours(top: str) -> None:
-    """Raise ProcessError unless the harness created the directory."""
+    """Raise ProcessError unless the directory ``top`` contains wktriage's marker file."""
     marker = os.path.join(top, MARKER)
     if os.path.islink(top) or os.path.islink(marker) or not os.path.isfile(marker):
         raise ProcessError(
@@ -254,14 +282,14 @@ def check_ours(top: str) -> None:
 
 
 def processes(top: str) -> list[Process]:
-    """Return the processes of a stack on this host."""
+    """Return all processes that are defined in the cluster directory ``top``, running or not."""
     names = sorted(os.listdir(top)) if os.path.isdir(top) else []
     found = [Process(os.path.join(top, name)) for name in names]
     return [process for process in found if os.path.isfile(process.path("process.json"))]
 
 
 def sha256_of(path: str) -> str:
-    """Return the checksum of a file, in hex. Raises OSError."""
+    """Return the SHA-256 hex digest of a file. Raises OSError if the file cannot be read."""
     digest = hashlib.sha256()
     with open(path, "rb") as source:
         for piece in iter(lambda: source.read(1 << 20), b""):
@@ -270,23 +298,27 @@ def sha256_of(path: str) -> str:
 
 
 def check_programs(ours: list[Process]) -> None:
-    """Raise ProcessError if a program is no longer the one whose sha256 is in the fingerprint."""
+    """Raise ProcessError if the binary of any process no longer matches its recorded SHA-256."""
     for program, sha256 in {(s["argv"][0], s["sha256"]) for s in map(Process.spec, ours)}:
         if sha256 is not None and sha256_of(program) != sha256:
             raise ProcessError("%s has changed since it was checked: start the run again" % program)
 
 
 def forbid_starts(top: str) -> None:
-    """Remove a stack's program, so that a remaining task of a dead controller can't start more.
+    """Prevent new processes from starting by deleting the supervisor script from ``top``.
 
-    Whoever ends a stack does this first, so several of them don't get in each other's way.
+    Call this function before stopping a cluster. Otherwise, a leftover task from an interrupted
+    playbook could start a process during the shutdown.
     """
     with contextlib.suppress(OSError):
         os.remove(os.path.join(top, PROGRAM))
 
 
 def remove(top: str) -> bool:
-    """Stop all processes of a stack and remove its directory; return whether it existed."""
+    """Stop all processes in the cluster directory ``top``, and then delete the directory.
+
+    Returns False if the directory did not exist.
+    """
     if not os.path.lexists(top):
         return False
     check_ours(top)
@@ -307,7 +339,10 @@ VERBS = ("start", "stop", "kill", "restart", "pause", "unpause", "state")
 
 
 def act(verb: str, directory: str) -> None:
-    """Perform a verb on a process. Raises ProcessError."""
+    """Apply a command, such as ``stop`` or ``pause``, to the process defined in ``directory``.
+
+    Raises ProcessError if the command fails.
+    """
     process = Process(directory)
     if verb in ("stop", "kill", "restart"):
         process.begin_stop(signal.SIGKILL if verb == "kill" else signal.SIGTERM)
@@ -323,7 +358,7 @@ def act(verb: str, directory: str) -> None:
 
 
 def main(argv: list[str]) -> int:
-    """Run the program; return its exit status."""
+    """Run ``wk_supervisor.py VERB DIRECTORY`` and return the exit status."""
     if len(argv) != 2 or argv[0] not in (*VERBS, "supervise"):
         sys.stderr.write("usage: %s VERB DIRECTORY, VERB is %s\n" % (PROGRAM, ", ".join(VERBS)))
         return 2

@@ -21,16 +21,20 @@ BUILD_SECONDS = 1800
 
 
 def compose(params: dict[str, Any], *args: str) -> list[str]:
-    """Return the arguments of docker for ``docker compose ARGS`` on this stack."""
+    """Build the argument list for a ``docker compose`` command on the cluster's project.
+
+    The list starts with ``compose`` and ends with ``args``.
+    """
     files = [word for file in params["files"] for word in ("--file", file)]
     return ["compose", "--project-name", params["project"], *files, "--profile", "dev-sim", *args]
 
 
 def is_current(image: dict[str, Any], source: str, changed_at: float) -> bool:
-    """Return whether an image is up to date with the checkout; False if that is unknown.
+    """Return whether a Docker image is known to be up to date with the source checkout.
 
-    Our own images have the state of their source code in a label. An image that the user built
-    must be newer than ``changed_at``, the last change of the code in epoch seconds.
+    An image that wktriage built has a label that identifies its source code. This label must equal
+    ``source``. An image without the label must be newer than ``changed_at``, which is the Unix time
+    of the last change to the code.
     """
     built_from = wk_docker.label(image, SOURCE_LABEL)
     if built_from:
@@ -42,7 +46,11 @@ def is_current(image: dict[str, Any], source: str, changed_at: float) -> bool:
 
 
 def built(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Build the image if the policy requires it, and report its id."""
+    """Build the Docker image if necessary, and return a task result with the image ID.
+
+    ``params["build"]`` is ``always``, ``never`` or ``auto``. With ``auto``, the image is built only
+    if it is missing or outdated.
+    """
     image, source = wk_docker.image(params["image"]), params["source"]
     outdated = image is None or not is_current(image, source, params["source_changed_at"])
     changed = params["build"] == "always" or (params["build"] == "auto" and outdated)
@@ -71,7 +79,7 @@ def absent(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
 
 
 def empty(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Replace an earlier stack with a directory that has only our marker."""
+    """Remove the previous cluster, if any, and create a fresh working directory."""
     absent(params, check_mode)
     if not check_mode:
         wk_supervisor.make_directory(params["directory"])
@@ -79,7 +87,10 @@ def empty(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
 
 
 def created(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Create the data directories and the containers without starting them, and report them."""
+    """Create the data directories and the containers, but do not start the containers.
+
+    The returned task result describes the containers, their binaries and the Compose configuration.
+    """
     if not check_mode:  # in which an earlier stack of our own is still there
         wk_docker.check_unmounted(params["data"]["root"])
     as_root = partial(wk_docker.remove_as_root, params["image"])
@@ -106,7 +117,10 @@ def created(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
 
 
 def containers_of(project: str, services: list[str]) -> list[dict[str, Any]]:
-    """Return the container of each service. Raises DockerError when one is missing."""
+    """Return the ``docker inspect`` output for each of the given Compose services.
+
+    Raises DockerError if a service has no container.
+    """
     found = wk_docker.services(project)
     missing = [name for name in services if name not in found]
     if missing:
@@ -144,7 +158,7 @@ SPEC: dict[str, Any] = {
 
 
 def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Return the task's result."""
+    """Bring the Compose project into the requested ``state`` and return the task result."""
     try:
         return {"report": {}, **STATES[params["state"]](params, check_mode)}
     except (

@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Look at a host before a run: clock, boot, disk, and who holds the ports."""
+"""Report a host's clock, boot ID, free disk space and occupied ports before a run."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ PEER_SECONDS = 4.0
 
 
 def read(path: str) -> str:
-    """Return the text of a file in /proc; empty if it doesn't exist."""
+    """Return the text of a file, or an empty string if the file cannot be read."""
     try:
         with open(path, encoding="utf-8", errors="replace") as handle:
             return handle.read()
@@ -31,7 +31,7 @@ def read(path: str) -> str:
 
 
 def boot_id() -> str | None:
-    """Return the id of the host's current boot, or None."""
+    """Return an ID that changes each time the host boots, or None if it is unavailable."""
     boot = read("/proc/sys/kernel/random/boot_id")
     if platform.system() == "Darwin":
         command = ["sysctl", "-n", "kern.bootsessionuuid"]
@@ -40,7 +40,10 @@ def boot_id() -> str | None:
 
 
 def data_root_problem(path: str, wipe: bool) -> str | None:
-    """Return why the harness must not use a data root, or None."""
+    """Return an error message if ``path`` is unsafe for the nodes' data, otherwise None.
+
+    Pass ``wipe=True`` if the directory is going to be emptied.
+    """
     try:
         wk_data_root.check(path, wipe)
     except (wk_data_root.DataRootError, OSError) as exc:
@@ -49,7 +52,10 @@ def data_root_problem(path: str, wipe: bool) -> str | None:
 
 
 def disk(path: str) -> dict[str, Any]:
-    """Return free and total bytes and the filesystem type of the nearest existing parent."""
+    """Return the size, free space and type of the filesystem that contains ``path``.
+
+    Sizes are in bytes. If the path does not exist yet, its nearest existing parent is inspected.
+    """
     path = os.path.abspath(path)
     while not os.path.exists(path):
         path = os.path.dirname(path)
@@ -64,7 +70,7 @@ def disk(path: str) -> dict[str, Any]:
 
 
 def filesystem(path: str) -> str | None:
-    """Return the type of the filesystem that holds path, or None."""
+    """Return the filesystem type for ``path``, such as "ext4", or None if it is unknown."""
     device = os.stat(path).st_dev
     for line in read("/proc/self/mountinfo").splitlines():
         mount, kind = line.split(" - ", 1)
@@ -74,7 +80,10 @@ def filesystem(path: str) -> str | None:
 
 
 def unreached(peers: list[str]) -> dict[str, str]:
-    """Return why these addresses can't be reached. A closed port counts as reached."""
+    """Try to connect to each ``host:port`` address, and map each failed address to its error.
+
+    A refused connection is not a failure, because it proves that the host is reachable.
+    """
     why = dict.fromkeys(peers, "no answer")
 
     def connect(peer: str) -> None:
@@ -98,9 +107,10 @@ def unreached(peers: list[str]) -> dict[str, str]:
 
 
 def taken(port: int, own_directory: str) -> str | None:
-    """Return the process that uses a port, if known; None if the port is free.
+    """Return a description of the process that uses a TCP port, or None if the port is free.
 
-    Processes whose working directory is in ``own_directory`` don't count.
+    A typical description is "pid 812 (nginx)". The port also counts as free if the process runs
+    inside ``own_directory``, because that process belongs to wktriage and will be replaced.
     """
     with socket.socket() as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -122,7 +132,7 @@ def taken(port: int, own_directory: str) -> str | None:
 
 
 def holder(port: int) -> str | None:
-    """Return the pid that listens on the port, or None if that is not visible."""
+    """Return the ID of the process that listens on a TCP port, or None if /proc shows none."""
     sockets = set()
     for line in (read("/proc/net/tcp") + read("/proc/net/tcp6")).splitlines():
         row = line.split()
@@ -139,7 +149,15 @@ def holder(port: int) -> str | None:
 
 
 def docker(project: str, image: str | None, ports_taken: bool) -> dict[str, Any]:
-    """Return whether Docker can run the project, what it has of it, and who may hold its ports."""
+    """Report whether Docker is ready to run a Compose project on this host.
+
+    The returned dict can contain these keys:
+
+    - ``problem`` is an error message if Docker or the project name cannot be used.
+    - ``image_missing`` is true if the image is not on this host.
+    - ``running`` lists the running containers. It is included only if ``ports_taken`` is true,
+      so that the caller can find the container that occupies a port.
+    """
     found: dict[str, Any] = {}
     try:
         wk_docker.check_engine()
@@ -165,7 +183,7 @@ SPEC: dict[str, Any] = {
 
 
 def run(asked: dict[str, Any], _check_mode: bool) -> dict[str, Any]:
-    """Return the task's result."""
+    """Inspect this host and return a task result with the measurements under ``probe``."""
     directories = asked["directories"]
     holders = {str(port): taken(port, asked["own_directory"]) for port in asked["ports"]}
     probe = {

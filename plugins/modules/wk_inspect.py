@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Report a host's platform, WuKongIM's binaries on it, and the format of the nodes' data."""
+"""Report a host's platform, its WuKongIM binaries, and the format version of the nodes' data."""
 
 from __future__ import annotations
 
@@ -18,7 +18,14 @@ MARKER_BYTES = 16 << 10  # the server's own limit
 
 
 def data_format(directory: str, query: dict[str, Any], image: str | None) -> int | None:
-    """Return the format of a node's data: 0 without a marker, None if it is empty or unreadable."""
+    """Return the format version of the data in a node's directory.
+
+    The result is 0 for the original format, which has no version file. The result is None if the
+    directory has no data or cannot be read.
+
+    If the current user has no permission to read the version file, a temporary container is started
+    from ``image`` to read it as root.
+    """
     marker = os.path.join(directory, query["format_file"])
     try:
         if not set(os.listdir(directory)) - set(query["not_data"]):
@@ -48,7 +55,7 @@ SPEC: dict[str, Any] = {
 
 
 def run(asked: dict[str, Any], _check_mode: bool) -> dict[str, Any]:
-    """Return the task's result."""
+    """Inspect the requested binaries and data directories, and return the task result."""
     query, image, known = asked["query"], asked["image"], dict(asked["known_programs"])
     try:
         if image:

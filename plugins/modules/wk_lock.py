@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Hold the lock of a stack on its hosts."""
+"""Lock a cluster on one host, so that two runs cannot use it at the same time."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ SPEC: dict[str, Any] = {
 
 
 def run(asked: dict[str, Any], _check_mode: bool) -> dict[str, Any]:
-    """Return the task's result."""
+    """Acquire the cluster's lock and return the task result.
+
+    If another run holds the lock, the result has ``failed`` and ``in_use`` set to true.
+    """
     request, files, holder = asked["request"], asked["files"], asked["holder"]
     try:
         taken = wk_lease.take(files, holder, request["host_dir"], request["project"])

@@ -1,7 +1,10 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Start, await or stop simulators and nodes on their host, given their entries in topology.json."""
+"""Start, stop or wait for the members of a cluster on one host.
+
+A member is a node or a load simulator. Each member is passed as its entry from topology.json.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +33,11 @@ NO_ANSWER = (OSError, ValueError, http.client.HTTPException)
 
 
 def get(url: str, page: str, cap: int) -> tuple[int, bytes]:
-    """Return the status and the first ``cap`` bytes of a node's page. Raises one of NO_ANSWER."""
+    """Request the path ``page`` from the node at ``url``, and return the HTTP status and body.
+
+    The body is truncated to ``cap`` bytes. A failed request raises one of the exception types in
+    ``NO_ANSWER``.
+    """
     # Not Ansible's open_url: importing it takes longer than all the rest of this module.
     with closing(http.client.HTTPConnection(urlsplit(url).netloc, timeout=ANSWER_SECONDS)) as node:
         node.request("GET", page)
@@ -39,7 +46,7 @@ def get(url: str, page: str, cap: int) -> tuple[int, bytes]:
 
 
 def has_connections(url: str) -> bool:
-    """Return whether a node's gateway has connections. One that doesn't answer has none."""
+    """Return whether any clients are connected to a node, or False if the node is unreachable."""
     try:
         return any(map(float, CONNECTIONS.findall(get(url, "/metrics", 64 << 20)[1])))
     except NO_ANSWER:
@@ -47,7 +54,7 @@ def has_connections(url: str) -> bool:
 
 
 def why_not_ready(url: str) -> str | None:
-    """Return None if the node is ready for writes, else the reason from its answer."""
+    """Call a node's /readyz endpoint. Return the error text, or None if the node is ready."""
     try:
         status, reason = get(url, "/readyz", 300)
     except NO_ANSWER as exc:
@@ -56,7 +63,15 @@ def why_not_ready(url: str) -> str | None:
 
 
 def await_ready(nodes: list[dict[str, Any]], timeout: float) -> dict[str, Any]:
-    """Wait ``timeout`` seconds, at most, until each node is ready or its file ``unless`` exists."""
+    """Wait up to ``timeout`` seconds for all nodes to become ready.
+
+    A node's entry can name an abort file under the key ``unless``. If this file appears, the
+    cluster has failed to start, and the function stops waiting for that node.
+
+    Returns:
+        A dict with two keys. ``waiting`` maps the URL of each unready node to its last error.
+            ``given_up`` lists the abort files that exist.
+    """
     end = time.monotonic() + timeout
     waiting: dict[str, str | None] = {node["api_url"]: "not asked" for node in nodes}
 
@@ -84,7 +99,11 @@ def await_ready(nodes: list[dict[str, Any]], timeout: float) -> dict[str, Any]:
 
 
 def await_settled(nodes: list[dict[str, Any]], end: float) -> str | None:
-    """Wait until a cluster's leaders have settled; else return why not, by ``end`` (monotonic)."""
+    """Wait until the slot leaders of a cluster stop changing.
+
+    ``end`` is the deadline, as a ``time.monotonic()`` value. Returns None on success, or a message
+    that explains why the leaders could not be confirmed as stable.
+    """
     leaders = wk_leaders.Leaders()
     while True:
         why: str | None = "a node does not answer /debug/cluster"
@@ -106,7 +125,11 @@ def await_settled(nodes: list[dict[str, Any]], end: float) -> str | None:
 
 
 def settle(clusters: list[list[dict[str, Any]]], timeout: float) -> dict[str, Any]:
-    """Wait ``timeout`` seconds, at most, for the leaders of all clusters."""
+    """Wait up to ``timeout`` seconds for the slot leaders of every cluster to stop changing.
+
+    In the returned dict, ``settling_seconds`` is the time spent waiting. ``unsettled`` is None on
+    success, and otherwise describes the problem.
+    """
     began = time.monotonic()
     with ThreadPoolExecutor() as pool:
         reasons = list(pool.map(lambda nodes: await_settled(nodes, began + timeout), clusters))
@@ -119,7 +142,10 @@ def settle(clusters: list[list[dict[str, Any]]], timeout: float) -> dict[str, An
 def find(
     members: list[dict[str, Any]], *, running: bool
 ) -> tuple[list[wk_supervisor.Process], list[str]]:
-    """Return the processes and the ids of the containers that run, or of those that don't."""
+    """Select the running cluster members, or the stopped members if ``running`` is false.
+
+    Returns a list of processes and a list of container IDs, because a member can be of either kind.
+    """
     handles = [member["handle"] for member in members]
     directories = [os.path.dirname(h["pid_file"]) for h in handles if h["kind"] == "process"]
     ids = [handle["id"] for handle in handles if handle["kind"] == "container"]
@@ -131,7 +157,10 @@ def find(
 
 
 def start(members: list[dict[str, Any]], delay: float, check_mode: bool) -> bool:
-    """Start the stopped members after ``delay`` seconds, and return whether there were any."""
+    """Wait ``delay`` seconds, and then start each node or simulator that is not running.
+
+    Returns False without waiting if all members are already running.
+    """
     due = time.monotonic() + delay
     # Do the slow checks first, so that all members start at the same time.
     processes, containers = find(members, running=False)
@@ -148,9 +177,10 @@ def start(members: list[dict[str, Any]], delay: float, check_mode: bool) -> bool
 
 
 def stop(members: list[dict[str, Any]], drain: float, check_mode: bool) -> bool:
-    """Stop the simulators, and then the nodes; return whether any ran.
+    """Stop the load simulators first and then the nodes. Return whether anything was running.
 
-    Nodes get ``drain`` seconds, at most, to close the connections of their users.
+    Before stopping the nodes, this function waits up to ``drain`` seconds for their client
+    connections to close.
     """
     nodes = [member for member in members if member.get("api_url")]
     simulators = [member for member in members if member not in nodes]
@@ -187,7 +217,7 @@ SPEC: dict[str, Any] = {
 
 
 def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Return the task's result."""
+    """Start, stop or wait for the requested nodes and simulators, and return the task result."""
     members, delay, found = asked["members"], asked["delay"], {}
     if asked["state"] == "ready":
         found = await_ready([] if check_mode else members, asked["timeout"])

@@ -19,12 +19,19 @@ BINARIES = ".binaries"
 
 
 def binaries_of(top: str) -> str:
-    """Return the directory of copied binaries, which all stacks share."""
+    """Return the directory in which this host caches binaries copied from the controller.
+
+    The cache is next to the cluster directory ``top``, so that all clusters can share it.
+    """
     return os.path.join(os.path.dirname(os.path.abspath(top)), BINARIES)
 
 
 def create(top: str, processes: list[dict[str, Any]], files: dict[str, str]) -> None:
-    """Replace an earlier stack with a supervisor and these files, without starting anything."""
+    """Set up the cluster directory ``top`` without starting any processes.
+
+    Any previous cluster in that directory is stopped and removed first. Each entry in ``processes``
+    gets its own subdirectory. ``files`` maps the path of each configuration file to its content.
+    """
     copied = binaries_of(top)
     if os.path.lexists(copied):
         wk_supervisor.check_ours(copied)
@@ -46,7 +53,10 @@ def create(top: str, processes: list[dict[str, Any]], files: dict[str, str]) -> 
 
 
 def absent(top: str, forget_binaries: bool, check_mode: bool) -> bool:
-    """Stop and remove the stack, and optionally its binaries; return whether anything existed."""
+    """Stop the cluster and delete its directory ``top``. Return whether anything existed.
+
+    If ``forget_binaries`` is true, the host's cached binaries are also deleted.
+    """
     copied = binaries_of(top)
     found = os.path.lexists(top) or (forget_binaries and os.path.lexists(copied))
     if not check_mode:
@@ -70,7 +80,7 @@ SPEC: dict[str, Any] = {
 
 
 def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Return the task's result."""
+    """Create or remove the cluster's processes on this host, and return the task result."""
     state, top = asked["state"], asked["directory"]
     changed = state == "created"
     files = {

@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Remove what runs left on a host."""
+"""Delete the node data, cached binaries and evidence that earlier runs left on a host."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def size(top: str) -> int:
 
 
 def evidence(host_dir: str) -> list[str]:
-    """Return the directories of collectors that have the harness's marker."""
+    """Return the evidence directories that wktriage's collectors left under ``host_dir``."""
     marks = glob.glob(os.path.join(os.path.realpath(host_dir), ".work/*/collector/*/made"))
     return [os.path.dirname(mark) for mark in marks if os.path.realpath(mark) == mark]
 
@@ -36,7 +36,7 @@ SPEC: dict[str, Any] = {
 
 
 def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Return the task's result."""
+    """Delete the files of earlier runs, and return a task result that reports their size."""
     data_root, host_dir = asked["data_root"], asked["host_dir"]
     binaries = os.path.join(host_dir, ".processes", ".binaries")
     collected = evidence(host_dir)

@@ -1,7 +1,10 @@
 #!/usr/bin/python
 # Copyright (c) the WuKongIM triage harness authors
 # SPDX-License-Identifier: Apache-2.0
-"""Start the wkbench workers of a host. On the first load host, also start wkload."""
+"""Start the wkbench workers, which generate the load, on one host.
+
+On the first host that generates load, this module also starts wkload, which controls all workers.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ TOKEN, API_TOKEN = "WK_BENCH_WORKER_TOKEN", "WK_BENCH_API_TOKEN"
 
 
 def create(process: Process, argv: list[str]) -> None:
-    """Write the files of a process."""
+    """Write the process.json file that tells the supervisor to run the command ``argv``."""
     os.makedirs(process.directory, exist_ok=True)
     # The docker command must find the same engine as we do.
     env = {name: value for name, value in os.environ.items() if name.startswith("DOCKER_")}
@@ -32,12 +35,18 @@ def create(process: Process, argv: list[str]) -> None:
 
 
 def in_container(container: str, generator: list[str]) -> list[str]:
-    """Return the command that runs the load generator in a container, with our tokens."""
+    """Return a ``docker exec`` command that runs the load generator in a container.
+
+    The command forwards the environment variables that hold the worker token and the API token.
+    """
     return ["docker", "exec", "--env", TOKEN, "--env", API_TOKEN, container, *generator]
 
 
 def create_worker(worker: Process, container: str, generator: list[str], url: str) -> None:
-    """Start an idle container, and write the files of a process that runs a worker in it."""
+    """Start a container and configure ``worker`` to run a wkbench worker inside it.
+
+    The worker is not started yet. It will listen on the port given in ``url``.
+    """
     wk_docker.run(["start", container])
     wk_supervisor.install(os.path.dirname(worker.directory))
     listen = "0.0.0.0:%s" % urlsplit(url).port
@@ -45,7 +54,11 @@ def create_worker(worker: Process, container: str, generator: list[str], url: st
 
 
 def create_leader(leader: Process, asked: dict[str, Any], container: str | None) -> None:
-    """Write the leader's files. Those of wkbench go to the first worker, which is on this host."""
+    """Install wkload, the program that controls the wkbench workers, without starting it.
+
+    The program and its configuration are written to the directory of ``leader``. ``asked`` contains
+    the module's arguments. If ``container`` is given, wkload will run wkbench in that container.
+    """
     first = Process(os.path.join(os.path.dirname(leader.directory), FIRST_WORKER))
     generator = asked["generator"]
     if container:
@@ -65,7 +78,10 @@ def create_leader(leader: Process, asked: dict[str, Any], container: str | None)
 
 
 def start(asked: dict[str, Any], check_mode: bool) -> bool:
-    """Start what doesn't run yet; return whether there was anything."""
+    """Start this host's wkbench workers, and also start wkload if ``asked["load"]`` is set.
+
+    Running processes are left alone. Returns whether any process needed to be started.
+    """
     due = time.monotonic() + asked["delay"]
     top, handles = asked["directory"], asked["handles"]
     wk_supervisor.check_ours(top)
@@ -108,7 +124,7 @@ SPEC: dict[str, Any] = {
 
 
 def run(asked: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Return the task's result."""
+    """Start the load generator on this host and return the task result."""
     try:
         return {"changed": start(asked, check_mode)}
     except (wk_docker.DockerError, wk_supervisor.ProcessError, OSError) as exc:

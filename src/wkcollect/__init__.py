@@ -1,12 +1,12 @@
-"""Collects a run's evidence on one host, in a background process.
+"""The collector, a background process that gathers metrics, logs and profiles on one host.
 
-It is copied to hosts as one zipapp, and uses only the standard library of Python 3.8 or newer.
+The collector samples each node in separate threads, so a hanging node does not delay the others.
+Samples follow a fixed schedule, and missed samples are skipped. Timestamps are based on the
+monotonic clock, so they do not jump when the system time changes. Responses from the nodes are
+untrusted, so every request has a timeout and a size limit.
 
-Each target has its own threads, so that a hanging one loses only its own samples. Every sampler
-runs on a fixed schedule (start + n * interval on the monotonic clock); missed slots are skipped.
-Times in the files are computed from one reading of the wall clock and the monotonic clock,
-so they don't jump when the wall clock is set. Input is not trusted: sizes, times and lines are
-limited.
+The package is copied to each host as a zipapp, which leads to two rules:
 
-The process may outlive its zipapp, so import modules at the top of a file, never in a function.
+- Use only the Python 3.8 standard library.
+- Put imports at the top of a file, because the zipapp can be deleted while the process runs.
 """

@@ -1,6 +1,7 @@
-"""Fetches the client-side results of ``wkbench run``.
+"""Fetches the latencies and error counts that the ``wkbench run`` load generator measured.
 
-This load generator is recognized by the key ``measuring`` in its status.
+The other load generator, ``dev-sim``, has no such results. To tell the two apart, this module looks
+for the key ``measuring``, which only appears in the status of ``wkbench run``.
 """
 
 from __future__ import annotations
@@ -21,7 +22,10 @@ RESTART_SECONDS = 30.0
 
 
 def over(status: dict[str, Any]) -> bool:
-    """Return whether a status says that the measured load has ended, or will never begin."""
+    """Return whether the load generator's status shows that it has finished measuring.
+
+    The result is also True if the load generator gave up before the measurement began.
+    """
     return status.get("measuring") is False
 
 
@@ -35,7 +39,10 @@ def measuring(run: Run) -> bool:
 
 
 def collect(run: Run) -> None:
-    """Store load.json when the measured run has ended."""
+    """Wait for ``wkbench run`` to finish measuring, and save its results as load.json.
+
+    If several hosts collect evidence, only the lead host writes the file.
+    """
     if not _has_clients(run):
         return
     if run.window.opened:
@@ -48,7 +55,10 @@ def collect(run: Run) -> None:
 
 
 def await_load(run: Run) -> None:
-    """If profiles are still to be taken, wait until the load has started again for them."""
+    """Wait for ``wkbench run`` to restart its load, so that the nodes are busy during profiling.
+
+    Returns immediately if no profiles were requested or a different load generator is used.
+    """
     if _has_clients(run) and run.window.opened and run.spec.get("profile_seconds"):
         _wait(run, RESTART_SECONDS, lambda status: status.get("state") in ("running", "stopped"))
 

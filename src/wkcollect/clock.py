@@ -1,4 +1,4 @@
-"""ISO times, a wall clock that never jumps, and the schedule of samples."""
+"""Converts timestamps, provides a steady clock, and schedules periodic samples."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def iso(epoch: float) -> str:
 
 
 def parse_iso(text: object) -> float | None:
-    """Convert an ISO 8601 time in UTC to epoch seconds; None if it is invalid."""
+    """Convert an ISO 8601 time in UTC to epoch seconds. Return None if the text is invalid."""
     match = _ISO.match(str(text))
     if not match:
         return None
@@ -35,9 +35,10 @@ def parse_iso(text: object) -> float | None:
 
 
 class Clock:
-    """The controller's wall time. It reads the host's clock once, then uses the monotonic clock.
+    """A wall clock that shows the Ansible controller's time and never jumps.
 
-    ``ahead`` is how many seconds this host's clock is ahead of the controller's.
+    The system time is read only once. After that, the clock advances with ``time.monotonic()``.
+    ``ahead`` is the number of seconds by which this host's clock is ahead of the controller's.
     """
 
     def __init__(self, ahead: float = 0.0) -> None:
@@ -58,11 +59,13 @@ class Clock:
 
 
 def first_slot(agreed: float | None, interval: float, now: float) -> float:
-    """Return when to take the first sample (all times are monotonic, in seconds).
+    """Return the monotonic time at which to take the first sample.
 
-    Sampling starts at the time ``agreed`` between the hosts. If that time has passed, it starts at
-    the next whole interval after it. It starts immediately if there is no agreed time, or if that
-    time is implausibly far in the future.
+    ``agreed`` is the start time that all hosts share, and it is normally the result. A host that
+    starts late joins the shared schedule at the next sample. For example, with ``agreed=100``,
+    ``interval=1`` and ``now=102.3``, the result is 103.
+
+    Sampling starts immediately if ``agreed`` is None or implausibly far in the future.
     """
     if agreed is None or agreed - now > limits.BEGIN_WITHIN:
         return now
@@ -70,7 +73,13 @@ def first_slot(agreed: float | None, interval: float, now: float) -> float:
 
 
 class Slot(NamedTuple):
-    """One scheduled sample, with its due time (monotonic) and its delay in seconds."""
+    """One tick of a sampling schedule.
+
+    Attributes:
+        number: The position in the schedule, starting at 0.
+        due: The monotonic time for which the sample was scheduled.
+        lateness: The delay between the scheduled and the actual time, in seconds.
+    """
 
     number: int
     due: float
@@ -78,9 +87,10 @@ class Slot(NamedTuple):
 
 
 def slots(start: float, interval: float, over: threading.Event) -> Iterator[Slot]:
-    """Yield a slot at each monotonic time ``start + n * interval``, until ``over`` is set.
+    """Yield a tick every ``interval`` seconds until the event ``over`` is set.
 
-    Slots that pass while the caller is busy are skipped.
+    The first tick is due at the monotonic time ``start``. Ticks that pass while the caller is busy
+    are skipped.
     """
     number = 0
     while True:
@@ -92,7 +102,11 @@ def slots(start: float, interval: float, over: threading.Event) -> Iterator[Slot
 
 
 def spread(lateness: Sequence[float]) -> dict[str, float | None]:
-    """Return p50, p99 and max of ``lateness`` (in seconds) in milliseconds, by nearest rank."""
+    """Return the p50, p99 and maximum of a list of sampling delays.
+
+    The input is in seconds, and the results are in milliseconds. Percentiles use the nearest-rank
+    method. All results are None if the list is empty.
+    """
     ordered, ranks = sorted(lateness), {"p50": 0.5, "p99": 0.99, "max": 1.0}
     return {
         name: round(ordered[math.ceil(share * len(ordered)) - 1] * 1000, 2) if ordered else None

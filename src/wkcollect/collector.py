@@ -1,4 +1,8 @@
-"""The phases of a run: wait for the load, measure, then fetch metrics, profiles and logs."""
+"""Runs the phases of evidence collection in order.
+
+The collector waits for the load to start and samples the cluster during the measurement window. It
+then fetches the final metrics, the profiles and the logs.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +24,7 @@ from wkcollect.window import RELEASE, number, one_line
 
 
 class Collector:
-    """Collects on one host, from the first sample to collectors.json."""
+    """Collects the metrics, profiles and logs of one run on one host."""
 
     def __init__(self, spec: dict[str, Any]) -> None:
         self.run = Run(spec)
@@ -29,7 +33,10 @@ class Collector:
         self._publishing = threading.Lock()
 
     def collect(self) -> None:
-        """Run all phases; window.json and collectors.json are written even after an error."""
+        """Wait for the load, sample the cluster, and then fetch the profiles and logs.
+
+        The summary files window.json and collectors.json are written even if a step fails.
+        """
         run = self.run
         run.enter("starting", run.launched)
         run.reserve.keep()
@@ -50,10 +57,14 @@ class Collector:
             self._finish()
 
     def conclude(self, reason: str, bring: Callable[[], float]) -> None:
-        """Complete a bundle for ``watch``: profile the nodes now, and add earlier samples.
+        """Collect evidence about a problem that ``wktriage watch`` has just detected.
 
-        ``reason`` is the problem that was seen. ``bring`` copies those samples into the evidence,
-        and returns the monotonic time at which they start.
+        The nodes are profiled immediately, while the problem is still likely to be visible.
+
+        Args:
+            reason: A description of the problem.
+            bring: A callback that copies earlier samples into the evidence directory. It must
+                return the monotonic time at which those samples begin.
         """
         window = self.run.window
         try:
@@ -69,7 +80,10 @@ class Collector:
     # -- progress
 
     def publish(self) -> None:
-        """Write state.json, which the controller reads. Raises OSError."""
+        """Write the current progress to state.json, which the Ansible controller polls.
+
+        Raises OSError if the file cannot be written.
+        """
         # Hold the lock while reading and writing, so that an older state cannot overwrite the final
         # one.
         with self._publishing:

@@ -1,7 +1,7 @@
-"""The commands of the collector: start, stop and pack.
+"""Implements the collector's ``start``, ``stop`` and ``pack`` commands.
 
-A running collector holds a lock on its directory, and ``pack`` archives everything in ``evidence``.
-A damaged pid or state file therefore cannot prevent the evidence from being delivered.
+The commands still work if the PID file or the state file is damaged. They detect a running
+collector by the lock on its directory, and ``pack`` archives whatever evidence it finds on disk.
 """
 
 from __future__ import annotations
@@ -39,13 +39,16 @@ _PACKED = ("evidence", "collectors.json", "collector.log", "state.json")
 
 
 class CommandError(Exception):
-    """A command failed; the message says why."""
+    """Raised when the collector's ``start``, ``stop`` or ``pack`` command fails."""
 
 
 def start(spec_file: str) -> str:
-    """Start the collector in the background; return its pid as JSON.
+    """Start the collector in the background and return JSON such as ``{"pid":123}``.
 
-    It forks and does not execute a new program, so that the zipapp may be deleted.
+    ``spec_file`` is the collector's JSON configuration. The collector is a fork of this process, so
+    it keeps working if its program file is deleted.
+
+    Raises CommandError if the output directory was already used or the collector fails to start.
     """
     with open(spec_file, encoding="utf-8") as source:
         spec = json.load(source)
@@ -125,7 +128,11 @@ def has_evidence(out: str) -> bool:
 
 
 def stop(out: str, reason: str) -> str:
-    """Ask the collector to finish early; return JSON that says whether it is still running."""
+    """Ask the collector in the directory ``out`` to finish early, without waiting for it.
+
+    Returns the JSON text ``{"alive":true}`` if the collector is still running, and
+    ``{"alive":false}`` otherwise.
+    """
     if not os.path.isdir(out):
         raise CommandError(f"no such directory: {out}")
     path = os.path.join(out, "stop")
@@ -142,10 +149,12 @@ def stop(out: str, reason: str) -> str:
 
 
 def pack(out: str, tar_file: str, reason: str) -> str:
-    """Pack the evidence of a finished or dead collector; return its size and hash as JSON.
+    """Pack the evidence from the directory ``out`` into a tar.gz archive.
 
-    A running collector is first stopped with ``reason``. An intact tar is not changed, so that an
-    interrupted download can be resumed.
+    If the collector is still running, it is stopped first, and ``reason`` is recorded as the cause.
+    If a complete archive already exists, it is reused so that an interrupted download can resume.
+
+    Returns JSON with the archive's size (``bytes``) and checksum (``sha256``).
     """
     end = time.monotonic() + _FINISH_SECONDS
     while _running(out):

@@ -32,12 +32,16 @@ ATTRIBUTES = ("exitCode", "signal", "execDuration", "image", "name")
 
 
 def container_path(target: Target) -> str:
-    """Return the API path of a target's container."""
+    """Return the Docker API path for a node or simulator, such as ``/containers/wk-node1``."""
     return "/containers/" + quote(target["handle"].get("name") or target["handle"]["id"], safe="")
 
 
 class ContainerUsage:
-    """Samples the usage of one container, also in the format of `docker stats`."""
+    """Samples the CPU, memory and I/O usage of one container.
+
+    The samples are written to resources.jsonl. Every second sample is also written to
+    docker-stats.jsonl in the format of ``docker stats``.
+    """
 
     def __init__(self, run: Run, target: Target) -> None:
         self._run, self._target = run, target
@@ -47,7 +51,7 @@ class ContainerUsage:
         self._stats: dict[str, Any] = {}
 
     def take(self, _slot: Slot) -> None:
-        """Take one sample."""
+        """Append the container's current resource usage to resources.jsonl."""
         take_resources(self._run, self._target, "container", self._fill)
 
     def _fill(self, row: Row) -> None:
@@ -79,7 +83,10 @@ class ContainerUsage:
 
 
 def inspect_facts(document: dict[str, Any]) -> dict[str, Any]:
-    """Return the columns of resources.jsonl that come from /containers/<id>/json."""
+    """Extract a container's state, CPU limit and restart count from ``docker inspect`` output.
+
+    The keys of the result are column names of resources.jsonl.
+    """
     state = document.get("State") or {}
     config = document.get("HostConfig") or {}
     cores = (config.get("NanoCpus") or 0) / 1e9
@@ -98,7 +105,10 @@ def inspect_facts(document: dict[str, Any]) -> dict[str, Any]:
 
 
 def stats_usage(stats: dict[str, Any]) -> dict[str, Any]:
-    """Return the columns of resources.jsonl that come from /containers/<id>/stats."""
+    """Extract the CPU, memory, network and disk usage from a response of Docker's stats API.
+
+    The keys of the result are column names of resources.jsonl.
+    """
     cpu = stats.get("cpu_stats") or {}
     throttling = cpu.get("throttling_data") or {}
     memory = stats.get("memory_stats") or {}
@@ -145,7 +155,13 @@ def _human(size: float | None, base: int = 1000) -> str:
 def docker_stats_row(
     stats: dict[str, Any], before: dict[str, Any], usage: dict[str, Any]
 ) -> dict[str, str]:
-    """Return a row like those of `docker stats --format json`, from two stats documents."""
+    """Format a container's resource usage as a row of ``docker stats --format json``.
+
+    Args:
+        stats: The current response of Docker's stats API.
+        before: An earlier response, which is needed to calculate the CPU percentage.
+        usage: The result of :func:`stats_usage` for the current response.
+    """
     new, old = stats["cpu_stats"], before["cpu_stats"]
     used = new["cpu_usage"]["total_usage"] - old["cpu_usage"]["total_usage"]
     system = new.get("system_cpu_usage", 0) - old.get("system_cpu_usage", 0)
@@ -169,7 +185,7 @@ def docker_stats_row(
 
 
 class Events:
-    """Records the engine's events about the containers."""
+    """Records Docker events, such as container restarts and OOM kills, in events.jsonl."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -214,9 +230,10 @@ class Events:
 
 
 def demultiplexed(sink: Callable[[bytes], object]) -> Callable[[bytes], None]:
-    """Return a sink for a container's log stream that removes the 8-byte header of each frame.
+    """Return a callback that decodes a Docker log stream and passes the log text to ``sink``.
 
-    The stream of a container with a terminal has no headers, and is not changed.
+    Docker puts an 8-byte header before each frame of the stream, and the callback removes these
+    headers. Logs from a container with a TTY have no headers and are passed on unchanged.
     """
     buffer, left = b"", 0
     plain: bool | None = None

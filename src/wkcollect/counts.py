@@ -98,9 +98,12 @@ def _counts(data: bytes) -> Iterator[tuple[int, int, list[int]]]:
 
 
 def decode(meta: bytes, counters: bytes) -> bytes:
-    """Convert the metadata and counter files of a process to the content of counts/nodeN.jsonl.
+    """Convert the two Go coverage files of a process to JSON Lines.
 
-    Raises OSError for files that are damaged, or have another format.
+    ``meta`` and ``counters`` are the contents of the covmeta and covcounters files. The first
+    output line gives the coverage mode. Each further line has the execution counts of one function.
+
+    Raises OSError if a file is damaged or has an unknown format.
     """
     try:
         reader = _Reader(meta)
@@ -124,9 +127,10 @@ def _read(path: str) -> bytes:
 
 
 def of_directory(directory: str) -> bytes:
-    """Decode the counters in a $GOCOVERDIR.
+    """Read the Go coverage files in a node's $GOCOVERDIR and return them as JSON Lines.
 
-    Raises OSError unless exactly one process wrote them.
+    Raises OSError if the counters are missing or damaged, or if the node restarted and wrote more
+    than one counter file.
     """
     names = os.listdir(directory)
     written = [match for match in map(_COUNTERS.match, names) if match]
@@ -141,7 +145,11 @@ def of_directory(directory: str) -> bytes:
 
 
 def collect(evidence: Evidence, nodes: list[dict[str, Any]]) -> None:
-    """Store the counts of those nodes that have a directory for them. They must have exited."""
+    """Save the Go coverage counters of each node as counts/nodeN.jsonl.
+
+    Call this function after the nodes have stopped, because Go writes the counters on exit. Nodes
+    without a ``counts_dir`` are skipped.
+    """
     for node in nodes:
         if node.get("counts_dir"):
             name, began = f"{NAME}/node{node['id']}.jsonl", time.monotonic()

@@ -1,4 +1,7 @@
-"""Writes the evidence of a run, and records the result of each collector."""
+"""Writes the evidence files of a run and tracks which kinds of evidence were collected.
+
+In this module, a ``collector`` argument names one kind of evidence, such as "metrics" or "health".
+"""
 
 from __future__ import annotations
 
@@ -21,9 +24,10 @@ PARTIAL = ".part"
 
 @contextmanager
 def replacing(path: str) -> Iterator[IO[bytes]]:
-    """Open a file that replaces ``path`` once it is complete. Raises OSError.
+    """Open a temporary file that atomically replaces ``path`` when the ``with`` block succeeds.
 
-    Each writer has a file of its own, so two at once never mix their contents.
+    Each call uses a different temporary file, so concurrent writers cannot mix their output. Raises
+    OSError if the file cannot be written.
     """
     partial = f"{path}.{os.urandom(8).hex()}{PARTIAL}"
     try:
@@ -37,36 +41,42 @@ def replacing(path: str) -> Iterator[IO[bytes]]:
 
 
 def write_atomic(path: str, data: bytes) -> None:
-    """Write a file so that readers see all of it or nothing. Raises OSError."""
+    """Write a file atomically, so that readers never see partial content.
+
+    Raises OSError if the file cannot be written.
+    """
     with replacing(path) as handle:
         handle.write(data)
 
 
 def read_json(path: str) -> Any:
-    """Return the JSON document in a file, or None."""
+    """Parse a JSON file. Return None if the file is missing, unreadable or invalid."""
     with suppress(OSError, ValueError), open(path, "rb") as handle:
         return parse_json(handle.read())
     return None
 
 
 def compact_json(document: Any) -> str:
-    """Return ASCII JSON on one line."""
+    """Serialize a value as a single line of ASCII JSON without extra spaces."""
     return json.dumps(document, separators=(",", ":"))
 
 
 class Reserve:
-    """Disk space that is reserved for the end of the run, in case the disk fills up."""
+    """A placeholder file that reserves disk space for the collector's final results.
+
+    If the disk fills up during a run, the placeholder is deleted to make room.
+    """
 
     def __init__(self, directory: str) -> None:
         self._path = os.path.join(directory, "reserve")
 
     def keep(self) -> None:
-        """Reserve the space, if there is any."""
+        """Reserve disk space by writing a placeholder file. Write errors are ignored."""
         with suppress(OSError):
             write_atomic(self._path, b"\1" * RESERVE_BYTES)
 
     def use(self, write: Callable[[], Any]) -> None:
-        """Call ``write``; if the disk is full, free the reserved space and try again."""
+        """Call ``write()``. If the disk is full, free the reserved space and retry once."""
         try:
             write()
         except OSError as error:
@@ -77,7 +87,7 @@ class Reserve:
 
 
 class Tally:
-    """The result of one collector: its attempts, files and status."""
+    """Counts the successful and failed attempts to collect one kind of evidence, such as logs."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -88,7 +98,10 @@ class Tally:
         self._times: list[float] = []
 
     def note(self, began: float, error: BaseException | None = None) -> None:
-        """Count one attempt with its start (monotonic) and its error, if any."""
+        """Record an attempt to collect evidence. Pass ``error`` if the attempt failed.
+
+        ``began`` is the monotonic time at which the attempt started.
+        """
         self._times = [min([began, *self._times]), time.monotonic()]
         if error is None:
             self._ok += 1
@@ -102,7 +115,10 @@ class Tally:
         self._settled, self.error = status, error or self.error
 
     def status(self) -> str:
-        """Return the status: the one set by ``settle``, or else from the attempts."""
+        """Summarize all attempts as "ok", "partial", "failed", "timeout" or "skipped".
+
+        A status that was set explicitly with :meth:`settle` takes precedence.
+        """
         if self._settled:
             return self._settled
         if not self._failed:
@@ -114,7 +130,7 @@ class Tally:
         return "timeout" if self._timeouts == self._failed else "failed"
 
     def row(self, host: str) -> dict[str, Any]:
-        """Return the row for collectors.json."""
+        """Return the status, duration, files and error as an entry for collectors.json."""
         return {
             "name": self.name,
             "host": host,
@@ -126,7 +142,10 @@ class Tally:
 
 
 class Evidence:
-    """Writes files in one directory, from any thread; ``name`` is always relative to it."""
+    """A thread-safe writer for the evidence directory of a run.
+
+    File names passed to the methods are relative to this directory.
+    """
 
     def __init__(self, directory: str) -> None:
         self._directory = directory
@@ -135,9 +154,9 @@ class Evidence:
         self._lock = threading.Lock()
 
     def path(self, name: str) -> str:
-        """Return the path of a file, after creating its folder. Raises OSError.
+        """Return the full path for an evidence file, creating its subdirectory if necessary.
 
-        If the evidence directory itself was deleted, it is not created again.
+        Raises OSError if the evidence directory itself has been deleted.
         """
         os.stat(self._directory)
         full = os.path.join(self._directory, name)
@@ -145,11 +164,11 @@ class Evidence:
         return full
 
     def tally(self, collector: str) -> Tally:
-        """Return the tally of a collector; the first call creates it."""
+        """Get or create the success and failure counts for a kind of evidence, such as "health"."""
         return self._tallies.setdefault(collector, Tally(collector))
 
     def tallies(self) -> list[Tally]:
-        """Return all tallies by name."""
+        """Return the :class:`Tally` for each kind of evidence, sorted by name."""
         return [self._tallies[name] for name in sorted(self._tallies)]
 
     def add_row(self, collector: str, row: dict[str, Any]) -> None:
@@ -164,17 +183,24 @@ class Evidence:
         self.tally(collector).files.add(name)
 
     def add_file(self, collector: str, name: str, content: bytes) -> None:
-        """Write a file for a collector."""
+        """Write an evidence file and add its name to the file list of ``collector``."""
         write_atomic(self.path(name), content)
         self.tally(collector).files.add(name)
 
     def add_error(self, collector: str, name: str, error: BaseException, began: float) -> None:
-        """Write the reason for a missing file to <name>.err, and count the failed attempt."""
+        """Record that the file ``name`` could not be collected.
+
+        The error message is written to ``<name>.err``, and a failed attempt is counted for
+        ``collector``. ``began`` is the monotonic time at which the attempt started.
+        """
         self.tally(collector).note(began, error)
         self.add_file(collector, name + ".err", describe(error).encode() + b"\n")
 
     def store(self, collector: str, name: str, fetch: Callable[[], bytes]) -> bool:
-        """Write the result of fetch(), or its error to <name>.err; return whether it succeeded."""
+        """Call ``fetch()``, save its result in the file ``name``, and return True.
+
+        If the request or the write fails, save the error in ``<name>.err`` and return False.
+        """
         began = time.monotonic()
         try:
             self.add_file(collector, name, fetch())
@@ -185,7 +211,7 @@ class Evidence:
         return True
 
     def close(self) -> None:
-        """Close the JSON-lines files; adding a row opens its file again."""
+        """Close all open JSON Lines files. A later :meth:`add_row` call reopens its file."""
         with self._lock:
             while self._rows:
                 self._rows.popitem()[1].close()

@@ -1,9 +1,10 @@
-"""Tasks that install the collector on a host, fetch its evidence and remove it.
+"""Remote tasks that install the collector, download its evidence and clean up the host.
 
-The controller sends this file to Python's standard input on the host, followed by one call to
-:func:`main`. The tasks therefore work even if the collector is missing or damaged. Each task needs
-one connection, and no argument passes through a shell. This file must not import other modules of
-the package.
+To run a task, the controller pipes this file into Python on the host, followed by a call to
+:func:`main`. The tasks therefore work even if the collector is missing or damaged, and their
+arguments never pass through a shell.
+
+This file is sent on its own, so it must not import other modules of the package.
 """
 
 from __future__ import annotations
@@ -23,7 +24,11 @@ NOTHING = "nothing"
 
 
 def make(out: str) -> None:
-    """Create the collector's directory, and note the topmost new parent for its removal."""
+    """Create the collector's directory ``out``, including any missing parent directories.
+
+    The topmost new directory is recorded in the file ``made``, so that :func:`remove` knows which
+    parents to delete.
+    """
     first = out
     while not os.path.exists(os.path.dirname(first)):
         first = os.path.dirname(first)
@@ -39,7 +44,10 @@ def start(out: str, program: bytes, spec: str) -> None:
 
 
 def await_end(out: str, seconds: int) -> None:
-    """Wait up to ``seconds`` for the collector to finish, and then print its state."""
+    """Wait for the collector to finish, and then print its state.json.
+
+    ``seconds`` is the timeout. The state is also printed if the timeout expires.
+    """
     end = time.monotonic() + seconds
     while b'"done":true' not in (state := _read(f"{out}/state.json")) and time.monotonic() < end:
         time.sleep(0.1)
@@ -47,21 +55,26 @@ def await_end(out: str, seconds: int) -> None:
 
 
 def pack(out: str, program: bytes, reason: str) -> None:
-    """Pack the evidence. If the collector is still running, stop it first with ``reason``."""
+    """Stop the collector if necessary, and pack its evidence into ``<out>/evidence.tar.gz``.
+
+    ``program`` is the collector's zipapp, which is reinstalled if it is missing or incomplete.
+    ``reason`` is recorded if the collector has to be stopped. The task prints the archive's size
+    and checksum as JSON, or "nothing" if the host has no evidence.
+    """
     if os.path.isdir(f"{out}/evidence"):
         _run(out, program, "pack", out, f"{out}/evidence.tar.gz", reason)
     sys.stdout.write(NOTHING)
 
 
 def send(out: str, offset: int, length: int) -> None:
-    """Print a piece of the packed evidence, in Base64."""
+    """Read ``length`` bytes at ``offset`` from the evidence archive and print them as Base64."""
     with open(f"{out}/evidence.tar.gz", "rb") as source:
         source.seek(offset)
         sys.stdout.buffer.write(base64.b64encode(source.read(length)))
 
 
 def remove(out: str) -> None:
-    """Remove the collector's directory, and empty parents that were created for it."""
+    """Delete the collector's directory and any empty parents that :func:`make` created."""
     above = os.path.dirname(out)
     first, whole, _ = os.fsdecode(_read(f"{out}/made")).partition("\n")
     top = first if whole else os.path.dirname(os.path.dirname(above))

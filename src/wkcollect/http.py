@@ -25,7 +25,7 @@ _PIECE = 1 << 16
 
 
 class RequestError(Exception):
-    """A request without a valid response; ``timeout`` is true if it timed out."""
+    """Raised when an HTTP request fails. The ``timeout`` attribute is true if it timed out."""
 
     def __init__(self, text: str, timeout: bool = False) -> None:
         super().__init__(text)
@@ -42,17 +42,23 @@ def get(
     enough: int = 0,
     post: bytes = b"",
 ) -> tuple[int, bytes]:
-    """GET a path, or POST the JSON in ``post`` to it; return (status, body). Raises RequestError.
+    """Send an HTTP request and return the status code and the response body.
 
-    ``server`` is http[s]://[user:password@]host:port[/prefix] or unix:/path/to/socket. ``timeout``
-    covers the whole request, in seconds. ``limit`` is the maximum body size in bytes. If ``sink``
-    is given and the status is 200, the body is passed to it in chunks and is not returned.
+    Args:
+        server: Either ``http[s]://[user:password@]host:port[/prefix]`` or ``unix:/path/to/socket``.
+        path: The request path, including any query string.
+        timeout: The time limit for the whole request, in seconds.
+        limit: The maximum size of the response body, in bytes.
+        sink: A callback that receives the body of a 200 response in chunks. The returned body is
+            then empty.
+        authorization: The Authorization header. Credentials in the server URL take precedence. For
+            /debug/ paths, the default is the bearer token in $WK_BENCH_API_TOKEN.
+        enough: If not 0, half-close the connection after receiving this many bytes. A Go server
+            then ends its execution trace early, but still sends a valid file.
+        post: A JSON request body. If it is given, the request is a POST instead of a GET.
 
-    ``authorization`` sets the Authorization header, unless ``server`` contains credentials. For
-    /debug/ paths, it defaults to the token in TOKEN_VARIABLE.
-
-    If ``enough`` is set, the sending side of the connection is closed after that many body bytes.
-    Go then cancels the request, which ends an execution trace early but still sends a valid file.
+    Raises:
+        RequestError: The request failed, timed out or exceeded the size limit.
     """
     token = os.environ.get(TOKEN_VARIABLE, "").strip()
     if token and token.isprintable() and path.startswith("/debug/"):
@@ -155,7 +161,10 @@ def _read(
 def get_body(
     server: str, path: str, timeout: float, limit: int = SMALL_BODY, enough: int = 0
 ) -> bytes:
-    """GET a path and return the body. Raises RequestError, also for any status but 200."""
+    """Send a GET request and return the response body. See :func:`get` for the arguments.
+
+    Raises RequestError if the request fails or the status is not 200.
+    """
     code, body = get(server, path, timeout, limit, enough=enough)
     if code == 501:
         raise RequestError(NOT_RECORDED)  # Only a replay returns this status.
@@ -165,7 +174,11 @@ def get_body(
 
 
 def get_object(server: str, path: str, timeout: float, limit: int = SMALL_BODY) -> dict[str, Any]:
-    """GET a path and return its JSON object. Raises RequestError."""
+    """Send a GET request and return the JSON response as a dict.
+
+    Raises RequestError if the request fails, the status is not 200, or the body is not a JSON
+    object.
+    """
     body = get_body(server, path, timeout, limit)
     try:
         document = parse_json(body)
@@ -177,7 +190,7 @@ def get_object(server: str, path: str, timeout: float, limit: int = SMALL_BODY) 
 
 
 def parse_json(body: bytes) -> Any:
-    """Parse JSON. Raises ValueError, also if it is nested too deep."""
+    """Parse a JSON document. Raises ValueError if it is invalid or too deeply nested."""
     try:
         return json.loads(body.decode("utf-8", "replace"))
     except RecursionError as error:

@@ -1,6 +1,6 @@
-"""Reads counters of the host, its processes and their control groups from /proc and /sys.
+"""Reads Linux kernel counters for the host, its processes and their cgroups from /proc and /sys.
 
-Values that the kernel does not provide, or that need more permissions, are unknown.
+A counter that is unavailable or requires more permissions is omitted or reported as None.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ _DISK = {
 
 
 def read_text(path: str) -> str:
-    """Return the first 256 KiB of a file as text, "" if it can't be read."""
+    """Return the first 256 KiB of a file as text, or an empty string if it cannot be read."""
     with contextlib.suppress(OSError), open(path, "rb") as handle:
         return handle.read(SMALL_BODY).decode("utf-8", "replace")
     return ""
@@ -80,7 +80,11 @@ def _count(counters: Counters, names: dict[Any, str], figures: Iterable[tuple[An
 
 
 class Proc:
-    """Access to /proc and /sys/fs/cgroup; both are None if missing."""
+    """Reads host and process information from /proc and /sys/fs/cgroup.
+
+    The attributes ``root`` and ``cgroups`` hold these two paths. An attribute is None if the system
+    lacks that directory, as macOS does.
+    """
 
     def __init__(self) -> None:
         self.root = "/proc" if os.path.isdir("/proc/self") else None
@@ -88,7 +92,7 @@ class Proc:
         self.ticks, self.page = os.sysconf("SC_CLK_TCK"), os.sysconf("SC_PAGE_SIZE")
 
     def read(self, name: str) -> str:
-        """Return the text of /proc/<name>, "" if it does not exist."""
+        """Return the text of ``/proc/<name>``, or an empty string if it cannot be read."""
         return "" if self.root is None else read_text(f"{self.root}/{name}")
 
     def pids(self) -> list[str]:
@@ -96,14 +100,17 @@ class Proc:
         return [] if self.root is None else [n for n in os.listdir(self.root) if n.isdigit()]
 
     def stat(self, pid: int | str) -> tuple[str, list[str]] | None:
-        """Return the command and the other fields of /proc/<pid>/stat; None if it has ended."""
+        """Split ``/proc/<pid>/stat`` into the command name and the fields that follow it.
+
+        Returns None if the process no longer exists.
+        """
         text = self.read(f"{pid}/stat")
         end = text.rfind(")")
         fields = text[end + 2 :].split()
         return (text[text.find("(") + 1 : end], fields) if len(fields) > 21 else None
 
     def memory(self) -> tuple[int | None, int | None]:
-        """Return available and total memory in bytes, None if unknown."""
+        """Return the host's (available, total) memory in bytes. An unknown value is None."""
         found = dict(re.findall(r"^(\w+): +(\d+) kB", self.read("meminfo"), re.M))
         sizes = {key: int(kilobytes) * 1024 for key, kilobytes in found.items()}
         return sizes.get("MemAvailable"), sizes.get("MemTotal")
@@ -122,7 +129,10 @@ class Proc:
         }
 
     def groups(self, pid: int) -> dict[str, str]:
-        """Return the directories of a process's control groups by controller ("" for version 2)."""
+        """Map each cgroup controller, such as "cpu", to the process's cgroup directory.
+
+        cgroup v2 uses a single directory, which is returned under the empty string as its key.
+        """
         directories = {}
         for line in self.read(f"{pid}/cgroup").splitlines() if self.cgroups else ():
             controllers, _, path = line.partition(":")[2].partition(":")
@@ -133,7 +143,11 @@ class Proc:
 
 
 def cpu_quota(groups: dict[str, str]) -> dict[str, Any]:
-    """Return the columns of resources.jsonl about a process's CPU quota and throttling."""
+    """Read the CPU limit and the throttling counters of a process from its cgroup.
+
+    ``groups`` is the result of :meth:`Proc.groups`. The returned keys are column names of
+    resources.jsonl. The dict is empty if the cgroup has no throttling counters.
+    """
     group = groups.get("cpu", groups.get(""))
     stat = _pairs(read_text(f"{group}/cpu.stat")) if group else {}
     if "nr_periods" not in stat:
@@ -154,9 +168,10 @@ def cpu_quota(groups: dict[str, str]) -> dict[str, Any]:
 
 
 class KernelCounters:
-    """Samples the kernel's counters of one target, whose pid changes with a restart.
+    """Samples the kernel's network, I/O, file descriptor and CPU wait counters for one process.
 
-    ``cgroup`` is the last content of /proc/<pid>/cgroup.
+    The same instance can be used after the process restarts with a new PID. The ``cgroup``
+    attribute holds the content of ``/proc/<pid>/cgroup`` from the latest sample.
     """
 
     def __init__(self, proc: Proc) -> None:
@@ -170,10 +185,11 @@ class KernelCounters:
         self._waited = 0
 
     def sample(self, pid: int, identity: str = "") -> Counters | None:
-        """Return the kernel's counters for ``pid``; None if they are unknown.
+        """Return the kernel's counters for a process, or None if they are unavailable.
 
-        ``identity`` is a container's id, which must be in the process's control group: the engine
-        may run on another machine, where this pid is another process.
+        For a container, pass the container ID as ``identity``. The result is then None unless the
+        process belongs to that container. This check is needed because Docker can run on another
+        machine, in which case the same PID refers to an unrelated local process.
         """
         self.cgroup = self._proc.read(f"{pid}/cgroup")
         if not self.cgroup or identity not in self.cgroup:
@@ -246,10 +262,10 @@ class KernelCounters:
 
 
 def port_range(pid: int) -> Sequence[int]:
-    """Return the lowest and highest ephemeral port of a process; () if unknown.
+    """Return the lowest and highest ephemeral port that a process can use, or () if unknown.
 
-    The kernel only shows this setting for the reader's own network namespace. So a separate thread
-    enters the namespace of the process, which needs root.
+    The range is a setting of the process's network namespace. If the process is in a different
+    namespace, a helper thread enters that namespace to read the range, which requires root.
     """
     answers: list[str] = []
 
@@ -272,10 +288,11 @@ def port_range(pid: int) -> Sequence[int]:
 
 
 def device_of(path: str) -> str | None:
-    """Return the name of the disk (not the partition) with a directory; None if unknown.
+    """Return the name of the disk that stores ``path``, or None if it is unknown.
 
-    Flushes are only counted for whole disks. File systems without a device (overlay, btrfs,
-    network) have no disk here.
+    The result is the whole disk ("sda") rather than the partition ("sda1"), because the kernel
+    counts flushes only for whole disks. The disk is unknown for overlay, btrfs and network
+    filesystems.
     """
     try:
         number = os.stat(path).st_dev
@@ -288,7 +305,11 @@ def device_of(path: str) -> str | None:
 
 
 def disk_counters(proc: Proc, disks: dict[str, list[str]]) -> list[dict[str, Any]] | None:
-    """Return counters of disks since boot; ``disks`` maps their names to directories on them."""
+    """Return one dict of cumulative I/O counters from /proc/diskstats for each given disk.
+
+    ``disks`` maps each disk name to the monitored directories on that disk, for example ``{"sda":
+    ["/data"]}``. Returns None if none of the disks is found.
+    """
     rows = []
     for words in map(str.split, proc.read("diskstats").splitlines()) if disks else ():
         if len(words) < 14 or words[2] not in disks:

@@ -1,6 +1,6 @@
-"""Collects the logs of every target on this host after the window.
+"""Collects the logs of the nodes and load generators on this host after the measurement.
 
-Only lines of this run are kept, up to a size limit. Symbolic links are not followed.
+Only lines from the current run are kept, up to a size limit. Symbolic links are not followed.
 """
 
 from __future__ import annotations
@@ -46,7 +46,11 @@ _BLOCK = 1 << 18
 
 
 class LogSink:
-    """Writes a log file with limits on its size (start and end are kept) and line length."""
+    """Writes a log file of limited size.
+
+    If the log exceeds ``limit`` bytes, its beginning and end are kept and the middle is dropped.
+    Lines longer than ``MAX_LOG_LINE`` bytes are truncated.
+    """
 
     def __init__(self, path: str, limit: int) -> None:
         self._half = max(1, limit // 2)
@@ -56,7 +60,7 @@ class LogSink:
         self._rest = b""
 
     def feed(self, data: bytes) -> None:
-        """Write the next bytes of the log."""
+        """Append a chunk of log data, which does not have to end at a line boundary."""
         *lines, self._rest = (self._rest + data).split(b"\n")
         for line in lines:
             self._put(line, end=True)
@@ -85,7 +89,7 @@ class LogSink:
             self._left_out += gone
 
     def close(self) -> None:
-        """Write the rest and close the file."""
+        """Write the buffered end of the log and close the file."""
         if self._cut or self._rest:
             self._put(self._rest, end=True)
         if self._left_out:
@@ -95,7 +99,11 @@ class LogSink:
 
 
 def line_level(line: bytes) -> bytes:
-    """Return a log line's level (b"error", b"warn", ...); without one, guess from its words."""
+    """Return the severity of a log line, such as ``b"error"`` or ``b"warn"``.
+
+    If the line has no level field, the severity is guessed from words such as "fatal" or "warning".
+    The result is empty if there are no such words.
+    """
     match = _LEVEL.search(line[:400])
     if match:
         level = (match[1] or match[2]).lower()
@@ -108,9 +116,10 @@ def line_level(line: bytes) -> bytes:
 
 
 def line_epoch(line: bytes, local: bool) -> float | None:
-    """Return the time of a log line in epoch seconds, or None.
+    """Return the timestamp of a log line in epoch seconds, or None if the line has none.
 
-    A time without a zone is in this host's time zone if ``local``, else in UTC, as in containers.
+    A timestamp without a time zone is read as local time if ``local`` is true. Otherwise, it is
+    read as UTC, which is the default in containers.
     """
     match = _STAMP.search(line[:200])
     if not match:
@@ -127,9 +136,10 @@ def line_epoch(line: bytes, local: bool) -> float | None:
 
 
 def log_sources(directory: str, kind: str, since: float | None) -> list[str]:
-    """Return the paths of <kind>.log and of rotated logs modified after ``since``, oldest first.
+    """Return the paths of ``<kind>.log`` and its rotated files, oldest first.
 
-    Rotated logs are named <kind>-<time>.log[.gz]. Raises OSError.
+    Rotated files are named ``<kind>-<time>.log[.gz]``. They are skipped if they were last modified
+    before the Unix time ``since``. Raises OSError if the directory cannot be read.
     """
     rotated = re.compile(rf"^{re.escape(kind)}-\d{{4}}-\d\d-\d\dT[\d.-]+\.log(\.gz)?$")
     names = [name for name in sorted(os.listdir(directory)) if rotated.match(name)]
@@ -144,9 +154,19 @@ def log_sources(directory: str, kind: str, since: float | None) -> list[str]:
 def copy_log(
     paths: list[str], since: float | None, local: bool, deadline: float, sink: LogSink
 ) -> None:
-    """Copy log files to a sink, without lines before ``since`` (epoch seconds or None).
+    """Copy a series of log files to ``sink``, optionally skipping old lines.
 
-    Raises RequestError after ``deadline`` (monotonic), OSError or EOFError for a damaged file.
+    Args:
+        paths: The log files, oldest first. They can be gzip-compressed.
+        since: The Unix time at which to start copying, or None to copy every line.
+        local: Whether timestamps without a time zone are in local time rather than UTC.
+        deadline: The monotonic time by which the copy must finish.
+        sink: The destination.
+
+    Raises:
+        RequestError: The deadline has passed.
+        OSError: A file is unreadable or damaged.
+        EOFError: A compressed file is truncated.
     """
     for path in paths:
         opener = gzip.open if path.endswith(".gz") else open
@@ -181,7 +201,7 @@ def _near(path: str, since: float, local: bool) -> int:
 
 
 def copy_level(source: str, level: bytes, sink: LogSink) -> None:
-    """Copy the lines with one level from a log file to a sink."""
+    """Copy all lines of the given severity from the log file ``source`` to ``sink``."""
     with open(source, "rb") as handle:
         for line in handle:
             if line_level(line) == level:
@@ -189,7 +209,10 @@ def copy_level(source: str, level: bytes, sink: LogSink) -> None:
 
 
 def copy_served(server: str, path: str, deadline: float, sink: LogSink) -> None:
-    """Copy a log from the container engine or a replay to a sink. Raises RequestError."""
+    """Download a log from the Docker API or a replay server, and write it to ``sink``.
+
+    Raises RequestError if the download fails or does not finish by the monotonic time ``deadline``.
+    """
     feed = demultiplexed(sink.feed) if server.startswith("unix:") else sink.feed
     # All logs of a target share one deadline.
     left = max(0.1, deadline - time.monotonic())
@@ -264,12 +287,15 @@ def _collect(run: Run, target: Target) -> None:
 
 
 def collect(run: Run) -> None:
-    """Collect the logs of all targets on this host in parallel."""
+    """Collect the logs of all nodes and load generators on this host in parallel."""
     run.for_all("logs", run.targets, lambda target: _collect(run, target))
 
 
 def collect_recorded(run: Run) -> None:
-    """Fetch events and configuration from a replay."""
+    """Download the recorded events and configuration files from the replay server.
+
+    This function does nothing when the run uses a real cluster.
+    """
     handles = [target["handle"] for target in run.targets]
     events = next((h["events_url"] for h in handles if h.get("events_url")), None)
     if events:

@@ -1,12 +1,15 @@
 """Fetches CPU, heap and goroutine profiles and execution traces from the nodes.
 
-A stall can only be explained by a profile that was taken while it happened. Goroutines are
-therefore sampled throughout the window, and ``watch`` profiles as soon as it detects a problem. Two
-parallel runs can be CPU-profiled for their whole window, because the overhead affects both equally.
+Goroutines are sampled throughout the measurement window, because a profile can only explain a stall
+if it was taken during that stall. Each sample allocates about as much as ten messages. A run that
+measures the cost per message therefore takes only a few samples, and its window is called "quiet".
 
-One goroutine sample causes about as many allocations as ten messages, so only a few are taken when
-per-message costs are measured (a "quiet" window). The execution trace is always taken after the
-window, by default in parallel with the CPU profile.
+Execution traces are taken after the window, so that their overhead does not affect the measurement.
+The same applies to CPU profiles, with two exceptions:
+
+- ``wktriage watch`` profiles the nodes as soon as it detects a problem.
+- Two clusters that are compared in parallel can be profiled during the window, because the
+  overhead affects both equally.
 """
 
 from __future__ import annotations
@@ -67,15 +70,17 @@ _ONSET = (("pprof-onset", "onset-goroutine.txt", "/debug/pprof/goroutine?debug=2
 
 
 def stacks_pause(every: float, took: float) -> float:
-    """Return the seconds until the next sample of goroutines, after one that ``took`` seconds.
+    """Return the number of seconds to wait before the next goroutine sample.
 
-    The pause is random, so that the samples neither always hit nor always miss a periodic job.
+    ``every`` is the normal interval, and ``took`` is the duration of the previous sample. A slow
+    sample leads to a longer pause. Random jitter of ±50 % keeps the samples from lining up with a
+    periodic job on the node.
     """
     return max(every, min(BACK_OFF * took, LONGEST_PAUSE)) * random.uniform(0.5, 1.5)
 
 
 class Profiles:
-    """Collects the profiles of all nodes. The CPU is profiled once, during or after the window."""
+    """Collects Go profiles and execution traces from the nodes on this host."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -83,7 +88,11 @@ class Profiles:
         self._watcher: threading.Thread | None = None
 
     def sample_idle(self) -> None:
-        """Store the goroutines of each node when the simulator is up, but sends nothing yet."""
+        """Save a goroutine profile of each idle node before the measured load starts.
+
+        The profiles are taken when the load simulator first responds. They are skipped if the
+        simulator is already running its load by then.
+        """
         run, window = self._run, self._run.window
         if self._seconds <= 0 or not run.spec["status_url"]:
             return
@@ -101,7 +110,11 @@ class Profiles:
             self._stacks(node, self._now())
 
     def sample_quiet_window(self, node: Target) -> None:
-        """Sample a node's goroutines between the QUIET_PARTS of the window."""
+        """Take a few evenly spaced goroutine profiles of a node during the measurement.
+
+        This method is used instead of :meth:`sample_window` when frequent sampling would inflate
+        the measured cost per message.
+        """
         run, window = self._run, self._run.window
         for part in range(1, QUIET_PARTS) if self._seconds > 0 else ():
             due = (window.start or 0.0) + window.seconds * part / QUIET_PARTS
@@ -109,7 +122,7 @@ class Profiles:
                 self._stacks(node, self._now())
 
     def close_quiet_window(self, node: Target) -> None:
-        """Sample a node's goroutines after its last scrape."""
+        """Take a node's final goroutine profile. Call this after the last metrics scrape."""
         if self._seconds > 0:
             self._stacks(node, self._now(), late=True)
 
@@ -117,9 +130,10 @@ class Profiles:
         return str(int(self._run.clock.wall(time.monotonic()) * 1000))
 
     def sample_window(self, every: float = 0.0) -> None:
-        """Sample the goroutines of each node, about ``every`` seconds, until sampling ends.
+        """Start background threads that take goroutine profiles until the measurement ends.
 
-        Nothing is sampled if no profiles were requested.
+        ``every`` is the mean interval in seconds. By default, the interval depends on the length of
+        the measurement. This method does nothing if profiling is disabled.
         """
         run = self._run
         if self._seconds <= 0:
@@ -150,7 +164,7 @@ class Profiles:
             run.evidence.store("goroutine-series", file, lambda: body)
 
     def watch(self) -> None:
-        """Profile in the background, if that was requested for the window."""
+        """Start CPU profiling in the background if the ``profile`` setting is "during"."""
         if self._run.spec.get("profile") == "during" and self._seconds > 0:
             self._watcher = self._run.spawn("pprof-cpu", self._during)
 
@@ -160,7 +174,10 @@ class Profiles:
         self._fenced(lambda node: self._cpu(node, seconds))
 
     def at_onset(self, reason: str) -> None:
-        """Profile all nodes now; ``reason`` is the problem."""
+        """Take a goroutine dump and a CPU profile of each node right after a problem is detected.
+
+        ``reason`` describes the problem and is recorded in window.json.
+        """
         run = self._run
         logging.info("onset: %s", reason)
         seconds = max(1, round(min(self._seconds, MAX_PROFILE_SECONDS)))
@@ -174,7 +191,10 @@ class Profiles:
         self._fenced(take)
 
     def after_window(self) -> None:
-        """Trace all nodes in parallel, and take CPU profiles if none were taken in the window."""
+        """Take an execution trace of each node after the measurement has ended.
+
+        CPU profiles are also taken now, unless they were already taken during the measurement.
+        """
         run, profile = self._run, self._run.window.profile
         if self._watcher is not None:
             self._finish_during(self._watcher)
@@ -246,7 +266,10 @@ class Profiles:
         self._store(node, "pprof-cpu", "cpu.pb.gz", page, timeout)
 
     def fetch(self, pages: tuple[tuple[str, str, str], ...]) -> None:
-        """Fetch profiles (such as DUMPS) of all nodes at once."""
+        """Download the given profiles from all nodes in parallel.
+
+        Each entry of ``pages`` is a (collector name, file name, URL path) tuple, as in ``DUMPS``.
+        """
         self._run.for_all("nodes", self._run.nodes, lambda node: self._dump(node, pages))
 
     def _dump(self, node: Target, pages: tuple[tuple[str, str, str], ...]) -> None:
@@ -264,7 +287,10 @@ class Profiles:
 
 
 def load_problem(run: Run) -> str | None:
-    """Return what is wrong with the load, or None if it is still running."""
+    """Return None if the load generator is still running, or else a description of the problem.
+
+    It also counts as a problem if the load generator has restarted or its state is unknown.
+    """
     if not run.spec["status_url"]:
         return "without a simulator, it is unknown whether the load was running"
     try:

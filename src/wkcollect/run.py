@@ -1,4 +1,4 @@
-"""The state that all parts of the collector share, and its threads."""
+"""Holds the collector's shared state and starts its background threads."""
 
 from __future__ import annotations
 
@@ -23,13 +23,17 @@ Target = Dict[str, Any]
 
 
 class Run:
-    """One run of the collector on one host.
+    """The state that the collector's threads share during one run on one host.
 
-    Setting ``sampling_over`` stops the samplers, and setting ``over`` stops all threads.
-    ``connections`` maps each gateway to its connection count. ``owners`` maps a pid or control
-    group to its target, and ``states`` contains the last known state of each target. If ``quiet``
-    is true, requests to the nodes are minimized during the window, because they would inflate the
-    cost per message.
+    Attributes:
+        targets: The monitored nodes and load generators.
+        states: The last known state of each target, such as "running".
+        owners: A mapping from a PID or cgroup to the name of its target.
+        connections: The number of client connections on each node.
+        quiet: Whether to minimize requests to the nodes during the measurement. Such requests would
+            inflate the measured cost per message.
+        sampling_over: An event that stops the periodic sampling.
+        over: An event that stops the remaining background threads.
     """
 
     def __init__(self, spec: dict[str, Any]) -> None:
@@ -71,12 +75,12 @@ class Run:
         self._silent: dict[str, int] = {}
 
     def heard(self, target: Target, answered: bool) -> None:
-        """Record whether a target answered."""
+        """Record whether a node or load generator responded to the latest request."""
         name = target["name"]
         self._silent[name] = 0 if answered else self._silent.get(name, 0) + 1
 
     def silent(self, target: Target) -> bool:
-        """Return whether a target did not answer its last two requests."""
+        """Return whether a node or load generator failed to respond to the last two requests."""
         return self._silent.get(target["name"], 0) > 1
 
     def timeout_for(self, target: Target, seconds: float) -> float:
@@ -91,9 +95,10 @@ class Run:
         limit: int = limits.FILE_BYTES,
         enough: int = 0,
     ) -> bytes:
-        """GET a path from a node's API. See :func:`http.get` for ``limit`` and ``enough``.
+        """Send a GET request to a node's API and return the response body.
 
-        Raises RequestError if the request fails. A paused node fails at once, without a request.
+        The arguments ``limit`` and ``enough`` are passed to :func:`http.get`. Raises RequestError
+        if the request fails. If the node is known to be paused, the error is raised immediately.
         """
         if self.states.get(node["name"]) == "paused":
             raise RequestError("not asked: the node is paused")
@@ -102,11 +107,15 @@ class Run:
         return get_body(node["api_url"], path, timeout, limit, enough)
 
     def follow(self, earlier: Run) -> None:
-        """Take over the states of the targets from an earlier run on this host."""
+        """Inherit the last known state of each monitored process from an earlier run."""
         self.states, self._silent = earlier.states, earlier._silent
 
     def take(self, collector: str, row: Row, fill: Callable[[Row], object]) -> None:
-        """Write a row after ``fill`` has completed it; if that fails, the row stays incomplete."""
+        """Take one sample and append it to ``<collector>.jsonl``.
+
+        ``row`` contains the initial columns, and the callback ``fill`` adds the measured values. If
+        the callback raises an exception, the incomplete row is still written.
+        """
         began = time.monotonic()
         error: Exception | None = None
         row = {"sample_time": self.clock.iso(began), **row}
@@ -119,7 +128,11 @@ class Run:
     def add_sample(
         self, collector: str, row: Row, began: float, error: Exception | None = None
     ) -> None:
-        """Write a sample. Errors before the window starts are not counted as failures."""
+        """Append a row to ``<collector>.jsonl`` and record whether the sample succeeded.
+
+        ``began`` is the monotonic time at which the sample started. Errors before the measurement
+        are ignored, because the nodes might still be starting.
+        """
         self.evidence.add_row(collector, row)
         if collector == "resources":
             self.states[row["name"]] = row["state"]
@@ -129,12 +142,15 @@ class Run:
             self.evidence.tally(collector).note(began, error)
 
     def enter(self, phase: str, mono: float | None = None) -> None:
-        """Start a phase."""
+        """Record and log the start of a collection phase, such as "waiting" or "logs".
+
+        ``mono`` is the start time on the monotonic clock, and defaults to now.
+        """
         self.window.begin(phase, mono)
         logging.info("phase %s", phase)
 
     def stop(self, reason: str) -> None:
-        """Request an early end; the first reason is kept."""
+        """Ask the collector to finish early. Repeated calls do not replace the first reason."""
         with self.window.changed:
             self.stop_reason = self.stop_reason or reason
             self.window.changed.notify_all()
@@ -142,7 +158,11 @@ class Run:
     # Threads
 
     def spawn(self, name: str, target: Callable[..., Any], *args: Any) -> threading.Thread:
-        """Run a function in a thread; an exception is recorded, and ends only this thread."""
+        """Run ``target(*args)`` in a new daemon thread and return the thread.
+
+        If the function raises an exception, the error is logged and recorded under ``name``. Other
+        threads keep running.
+        """
 
         def body() -> None:
             try:
@@ -156,14 +176,18 @@ class Run:
         return thread
 
     def for_all(self, name: str, targets: list[Target], function: Callable[..., Any]) -> None:
-        """Call function(target) for all targets in parallel, and wait for the results."""
+        """Call ``function(target)`` for each target in parallel, and wait for all calls to end."""
         for thread in [self.spawn(name, function, target) for target in targets]:
             thread.join()
 
     def sample(
         self, name: str, interval: float, offset: float, take: Callable[..., Any], *args: Any
     ) -> None:
-        """Call take(*args, slot) in a thread, at every slot until sampling is over."""
+        """Start a thread that calls ``take(*args, slot)`` every ``interval`` seconds.
+
+        The first call is due ``offset`` seconds after sampling begins, and ``slot`` holds the
+        scheduled time of each call. The thread ends when the ``sampling_over`` event is set.
+        """
 
         def body() -> None:
             tally = self.evidence.tally(name)

@@ -1,4 +1,7 @@
-"""Samples nodes and simulator over HTTP, and schedules all samplers with different offsets."""
+"""Polls the nodes and the load simulator over HTTP, and schedules all periodic samples.
+
+The schedules are staggered so that the samplers do not all run at the same moment.
+"""
 
 from __future__ import annotations
 
@@ -69,7 +72,11 @@ def _costly(sampler: Callable[..., None], run: Run, *arguments: Any) -> None:
 
 
 def sample_status(run: Run, slot: Slot) -> None:
-    """Sample the simulator's /status; all hosts do this, but only the lead writes status.jsonl."""
+    """Poll the load simulator's /status endpoint and update the measurement window.
+
+    Every host polls the status to learn when the measurement starts. Only the lead host writes the
+    responses to status.jsonl.
+    """
     began = time.monotonic()
     row = {"sample_time": run.clock.iso(began), "seq": slot.number, "due": run.clock.iso(slot.due)}
     status, error = None, None
@@ -95,9 +102,10 @@ def sample_status(run: Run, slot: Slot) -> None:
 
 
 def users_without_route(urls: list[str]) -> int:
-    """Return the number of connected users without a presence route, or 0 if it is unknown.
+    """Count the connected users that have no presence route. Return 0 if a request fails.
 
-    The result is only used to delay the window. The analysis counts routes from the metrics.
+    A presence route is WuKongIM's record of the node that a user is connected to. ``urls`` lists
+    the API URLs of the nodes. The count is only used to decide whether to delay the measurement.
     """
     page, timeout = "/bench/v1/presence/snapshot", limits.STATUS_TIMEOUT
     try:
@@ -114,7 +122,10 @@ def _scrape_step(run: Run, node: Target, number: int) -> None:
 
 
 def sample_health(run: Run, node: Target, probe: str, timeout: float, _slot: Slot) -> None:
-    """Sample one probe of one node."""
+    """Call a node's health endpoint and append the result to health.jsonl.
+
+    ``probe`` is either "healthz" or "readyz".
+    """
     began = time.monotonic()
     row: dict[str, Any] = {"sample_time": run.clock.iso(began), "node": node["name"]}
     row.update(probe=probe, ok=False, http_status=None, error=None, body=None)
@@ -148,7 +159,10 @@ def sample_cluster(run: Run, node: Target, _slot: Slot) -> None:
 
 
 def sample_idle_metrics(run: Run, node: Target) -> None:
-    """Scrape a node twice between its start and the simulator's, ``idle_seconds`` apart."""
+    """Save a node's metrics twice before the load starts, to measure its usage while idle.
+
+    The run's ``idle_seconds`` setting is the time between the two scrapes.
+    """
     while not _ready(node):
         if run.sampling_over.wait(0.3):
             return
@@ -167,7 +181,10 @@ def _ready(node: Target) -> bool:
 
 
 def sample_metrics(run: Run, node: Target, _slot: Slot | None, folder: str = "series") -> None:
-    """Store a node's /metrics compressed; failures before the window are ignored."""
+    """Scrape a node's /metrics endpoint and save the response as a gzip file.
+
+    Failures before the measurement are ignored, because the node might still be starting.
+    """
     began = time.monotonic()
     label = f"node{node['id']}"
     name = f"metrics/{folder}/{label}/{int(run.clock.wall(began) * 1000)}.prom"
@@ -184,12 +201,12 @@ def sample_metrics(run: Run, node: Target, _slot: Slot | None, folder: str = "se
 
 
 def scrape(run: Run, node: Target) -> bytes:
-    """Return a node's /metrics. Raises RequestError."""
+    """Return the body of a node's /metrics response. Raises RequestError if the request fails."""
     return run.ask(node, "/metrics", limits.METRICS_TIMEOUT)
 
 
 def scrape_all(run: Run, collector: str, suffix: str) -> None:
-    """Save /metrics of all nodes at once as metrics/nodeN<suffix>.prom."""
+    """Scrape all nodes in parallel and save each response as ``metrics/nodeN<suffix>.prom``."""
 
     def store(node: Target) -> None:
         name = f"metrics/node{node['id']}{suffix}.prom"
@@ -199,6 +216,9 @@ def scrape_all(run: Run, collector: str, suffix: str) -> None:
 
 
 def gateway_connections(body: bytes) -> int | None:
-    """Return the sum of wukongim_gateway_connections_active in a scrape, or None."""
+    """Return the number of active client connections in a node's /metrics response.
+
+    Returns None if the metric ``wukongim_gateway_connections_active`` is missing.
+    """
     found = _CONNECTIONS.findall(body)
     return sum(int(float(value)) for value in found) if found else None

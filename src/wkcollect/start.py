@@ -25,7 +25,10 @@ Shorter problems, such as a port that the previous run still holds, do not abort
 
 
 class Start:
-    """Follows the restarts of a host's processes. ``failure`` says why the stack won't start."""
+    """Detects crash loops while a cluster is starting.
+
+    After :meth:`failed` returns True, the ``failure`` attribute describes the problem.
+    """
 
     def __init__(self, directory: str) -> None:
         self._file = os.path.join(directory, FAILED_START)
@@ -49,7 +52,7 @@ class Start:
             self._looping = self._looping or name
 
     def failed(self) -> bool:
-        """Return whether a process keeps exiting, here or on another host."""
+        """Return whether a process is in a crash loop on any host of the cluster."""
         if self._looping:
             self.failure = f"{self._looping} keeps exiting at the start"
             # Writing may fail, because a full disk can be the cause of the crash loop.

@@ -1,4 +1,7 @@
-"""Samples the resource usage of processes and of this host, from /proc or from a replay."""
+"""Samples the resource usage of this host and its processes.
+
+The values come from /proc. When a recorded run is replayed, they come from the replay server.
+"""
 
 from __future__ import annotations
 
@@ -53,12 +56,15 @@ HOST = (
 
 
 def take_resources(run: Run, target: Target, kind: str, fill: Callable[[Row], object]) -> None:
-    """Write a row of resources.jsonl; columns not set by ``fill`` are null."""
+    """Append a resource usage sample for a node or load generator to resources.jsonl.
+
+    The callback ``fill`` receives a row of empty columns and sets the values that it can measure.
+    """
     run.take("resources", {"name": target["name"], "kind": kind, **dict.fromkeys(RESOURCES)}, fill)
 
 
 def sample_served(run: Run, target: Target, _slot: Slot) -> None:
-    """Sample the recorded usage of a replayed target."""
+    """Fetch a process's recorded resource usage from the replay server and save it as a sample."""
 
     def fill(row: Row) -> None:
         url = target["handle"]["resource_url"]
@@ -68,7 +74,10 @@ def sample_served(run: Run, target: Target, _slot: Slot) -> None:
 
 
 class ProcessUsage:
-    """Samples the usage of one process; after a restart, its pid file has the new pid."""
+    """Samples the CPU, memory and I/O usage of one process from /proc.
+
+    If the process restarts, sampling continues with the new PID from its PID file.
+    """
 
     def __init__(self, run: Run, target: Target) -> None:
         self._run, self._target = run, target
@@ -79,7 +88,7 @@ class ProcessUsage:
         self._taken = 0
 
     def take(self, _slot: Slot) -> None:
-        """Take one sample."""
+        """Append the process's current resource usage to resources.jsonl."""
         take_resources(self._run, self._target, "process", self._fill)
 
     def _fill(self, row: Row) -> None:
@@ -124,7 +133,7 @@ class ProcessUsage:
 
 
 class CpuUsers:
-    """CPU time by process name since the first sample."""
+    """Tracks how much CPU time each program on the host has used since the first sample."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -132,10 +141,12 @@ class CpuUsers:
         self._total: dict[str, float] = {}
 
     def sample(self) -> dict[str, float] | None:
-        """Return the CPU seconds of the busiest processes by name, or None without /proc.
+        """Map the names of the busiest processes to their CPU seconds since the first sample.
 
-        Processes of the stack use their target's name, and other processes use their command name.
-        A process that starts and exits between two samples is missed.
+        Nodes and load generators have names such as "wk-node1". Other processes are grouped by
+        command name. A process that starts and exits between two samples is not counted.
+
+        Returns None if the host has no /proc.
         """
         proc, owners = self._run.proc, self._run.owners
         now: dict[str, float] = {}
@@ -158,7 +169,10 @@ class CpuUsers:
 
 
 class HostUsage:
-    """Samples this host, or the recorded host in a replay."""
+    """Samples the CPU, memory and disk usage of the whole host.
+
+    When a recorded run is replayed, the values come from the recording instead.
+    """
 
     def __init__(self, run: Run) -> None:
         handles = [target["handle"] for target in run.targets]
@@ -177,7 +191,7 @@ class HostUsage:
         self._taken = 0
 
     def take(self, _slot: Slot) -> None:
-        """Take one sample."""
+        """Append the host's current resource usage to host.jsonl."""
         row: Row = {**dict.fromkeys(HOST), "disks": [], "host": self._run.host}
         row["collector_cpu_seconds"] = round(time.process_time(), 4)
         self._run.take("host", row, self._fill)

@@ -1,6 +1,7 @@
-"""The measured window and the phases of a run.
+"""Tracks the measurement window, which is the part of a run that is measured after the warm-up.
 
-The simulator's status decides when the window starts, and whether it is valid.
+The status responses of the load simulator determine when the window starts and whether the
+measurement is valid.
 """
 
 from __future__ import annotations
@@ -32,12 +33,16 @@ def number(value: Any) -> float | None:
 
 
 def one_line(value: Any) -> str | None:
-    """Return a value as one short line; None stays None."""
+    """Convert a value to a single line of at most 200 characters. None is returned unchanged."""
     return None if value is None else " ".join(str(value).split())[:200]
 
 
 class Rate:
-    """Messages per second between the last two changes of the counter."""
+    """Calculates the send rate from the load simulator's counter of sent messages.
+
+    ``value`` is the rate between the last two changes of the counter, in messages per second. It is
+    None until the counter has increased.
+    """
 
     def __init__(self) -> None:
         self.value: float | None = None
@@ -45,7 +50,11 @@ class Rate:
         self._last: tuple[float, Any] | None = None
 
     def follow(self, sent: float, now: float, sim_run_id: Any) -> None:
-        """Update the rate with the next sample of the counter."""
+        """Update the send rate from ``sent``, the total number of messages sent so far.
+
+        ``now`` is the monotonic time of the sample. The rate is reset if the total drops or
+        ``sim_run_id`` changes, because either means that the simulator has restarted.
+        """
         if self._last is None or self._last[1] != sim_run_id or sent < self._last[0]:
             self.value = None
         elif sent > self._last[0]:
@@ -56,19 +65,21 @@ class Rate:
 
 
 class Window:
-    """Tracks the phases of a run and its measurement window.
+    """Tracks the phases of a run and the time window in which the cluster is measured.
 
-    The window always starts when the simulator publishes its counters. If ``at_once`` is true, it
-    starts as soon as the load is running. Otherwise it starts at the next counter change. A
-    ``held`` window stays open until the controller releases it.
+    By default, the window opens when the load simulator's message counters first increase.
 
-    ``start``, ``end`` and ``running_at`` (when the load was first seen running) are monotonic
-    times. ``opening`` contains the counters at the start, and is empty without a simulator.
-    ``profile`` records when CPU profiles were taken, and whether the load was running both before
-    and after them (``fenced``).
-
-    The condition ``changed`` is notified after each status sample. Hold it to read several
-    attributes consistently.
+    Attributes:
+        at_once: Whether to open the window as soon as the load is running instead.
+        held: Whether the window is being kept open until :meth:`release` is called.
+        start: The monotonic time at which the window opened.
+        end: The monotonic time at which the window closed.
+        running_at: The monotonic time at which the load was first seen running.
+        opening: The simulator's counters when the window opened, or [] if there is no simulator.
+        profile: The start and end time of CPU profiling. Its ``fenced`` key is true if the load was
+            running at both times.
+        changed: A condition variable that is notified after each status sample. Hold its lock to
+            read several attributes consistently.
     """
 
     def __init__(
@@ -113,33 +124,41 @@ class Window:
 
     @property
     def opened(self) -> bool:
-        """Whether the measured window has started (failures before that are normal)."""
+        """Whether the measurement has started. The value stays true after the measurement ends."""
         return self.start is not None
 
     def begin(self, phase: str, mono: float | None = None) -> None:
-        """Start the next phase at a monotonic time (default: now)."""
+        """End the current phase and start a new one at the monotonic time ``mono``, or now."""
         moment = self._clock.iso(mono)
         if self.phases and self.phases[-1]["end"] is None:
             self.phases[-1]["end"] = moment
         self.phases.append({"name": phase, "start": moment, "end": None})
 
     def hold(self, longest: float) -> None:
-        """Keep the window open until it is released, but for at most ``longest`` seconds."""
+        """Extend the measurement until :meth:`release` is called, up to ``longest`` seconds."""
         self.held, self.seconds = True, max(self.seconds, longest)
 
     def release(self, end: float) -> None:
-        """Let a held window end at this monotonic time, but not before its requested length."""
+        """Set the end time of a measurement that was extended with :meth:`hold`.
+
+        ``end`` is a monotonic time. The measurement always lasts at least as long as the user
+        requested.
+        """
         with self.changed:
             if self.held and self.start is not None:
                 length = math.ceil(max(end, time.monotonic()) - self.start)
                 self.held, self.seconds = False, max(self._asked_seconds, min(self.seconds, length))
 
     def invalidate(self, reason: str) -> None:
-        """Mark the window as invalid; the first reason is kept."""
+        """Mark the measurement as invalid. Repeated calls do not replace the first reason."""
         self.invalid = self.invalid or reason
 
     def may_wait(self, status: dict[str, Any]) -> bool:
-        """Return whether the window can still be delayed until all users have presence routes."""
+        """Return whether the start of the measurement can still be postponed.
+
+        The collector postpones the measurement while some connected users cannot receive messages
+        yet. This is allowed only during the first ``ROUTES_SECONDS`` of the load.
+        """
         overdue = (
             self.running_at is not None and time.monotonic() > self.running_at + ROUTES_SECONDS
         )
@@ -153,10 +172,15 @@ class Window:
         lateness: float,
         unrouted: int = 0,
     ) -> None:
-        """Process the next status sample (None: no answer). Times are monotonic.
+        """Update the measurement window from a status sample of the load simulator.
 
-        ``unrouted`` is the number of users without a presence route. The window does not open until
-        it is 0.
+        Args:
+            status: The simulator's response, or None if the request failed.
+            due: The monotonic time for which the sample was scheduled.
+            began: The monotonic time at which the request was sent.
+            lateness: The sample's scheduling delay, in seconds.
+            unrouted: The number of connected users that WuKongIM cannot route messages to yet. The
+                sample opens the window only if this number is 0.
         """
         with self.changed:
             if status is not None:
@@ -197,12 +221,20 @@ class Window:
         self._counters = counters
 
     def open_unmoved(self, settle: float) -> None:
-        """Start the window although no message was counted, so that this failure is recorded."""
+        """Start the measurement even though the load simulator has not counted any messages.
+
+        This lets the collector gather evidence about a cluster that is completely stuck. ``settle``
+        is the number of seconds that the caller has waited for a message.
+        """
         self._remark = f"no counter moved within {settle:g} s of running"
         self.start = time.monotonic()
 
     def validate_samples(self) -> None:
-        """Mark the window as invalid if the simulator restarted, or mostly did not answer."""
+        """Mark the measurement as invalid if the load generator was unreliable.
+
+        The load generator is unreliable if it restarted, stopped early without reporting an error,
+        or failed to answer more than half of the status requests.
+        """
         if self._restarted:
             self.invalidate("the simulator restarted in the window: " + self._restarted)
         ended = "measuring" in self.latest and self.latest.get("state") != "running"
@@ -215,7 +247,10 @@ class Window:
             )
 
     def document(self, cost: dict[str, Any]) -> dict[str, Any]:
-        """Return window.json; ``cost`` is the collector's own CPU time."""
+        """Return the content of window.json, which records the measurement's times and validity.
+
+        ``cost`` describes the CPU time that the collector itself has used.
+        """
         taken, due = len(self.lateness), 0
         if self.start is not None and self.opening:
             end = min(time.monotonic(), self.end or self.start + self.seconds)

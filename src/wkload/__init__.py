@@ -1,11 +1,17 @@
-"""Drives ``wkbench run`` from the first load host, and serves ``/status`` like ``dev-sim``.
+"""Controls WuKongIM's load generator, ``wkbench run``, and reports its progress over HTTP.
 
-The program runs a warm-up, the steps of a capacity search (if any), and the measured run. It then
-repeats the load for profiling. This extra run is needed because workers report latencies only for a
-whole run, and profiling would distort them. The response of ``/result`` is stored as load.json.
+The program generates load in four stages:
 
-Each worker gets its own coordinator, users and channels. With a shared coordinator and more than
-one channel profile, workers would log in as the same users and disconnect each other.
+1. A warm-up.
+2. The steps of a capacity search, if one was requested.
+3. The measured run.
+4. An extra run for profiling, because profiling would distort the measured latencies.
 
-The package is copied to the host as a zipapp, and uses only the standard library of Python 3.8.
+``/status`` reports the progress in the same format as WuKongIM's ``dev-sim`` simulator. ``/result``
+returns the measurements, which are saved as load.json.
+
+Each wkbench worker gets its own coordinator process, users and channels. Workers that shared a
+coordinator could log in as the same users and disconnect each other.
+
+The package is copied to a host as a zipapp, so it must use only the Python 3.8 standard library.
 """

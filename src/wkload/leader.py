@@ -55,7 +55,7 @@ INVALID_SCENARIO = 1  # an exit code of wkbench
 
 
 def streams(scenario: Document) -> list[tuple[Document, Document]]:
-    """Return a (traffic entry, channel profile) pair for each traffic entry of a scenario."""
+    """Pair each traffic entry of a wkbench scenario with the channel profile that it sends to."""
     profiles = {profile["name"]: profile for profile in scenario["channels"]["profiles"]}
     return [(each, profiles[each["channel_ref"]]) for each in scenario["messages"]["traffic"]]
 
@@ -66,7 +66,11 @@ def channel_rate(traffic: Document) -> float:
 
 
 def in_flight_limit(scenario: Document) -> int:
-    """Return how many messages a worker can have in flight: one for each sender, at most."""
+    """Return the maximum number of unacknowledged messages that a wkbench scenario allows.
+
+    Each sender can have one message in flight. The ``concurrency`` setting of each traffic entry
+    can lower the limit further.
+    """
     total = 0
     for traffic, profile in streams(scenario):
         senders = profile["count"]
@@ -80,7 +84,11 @@ def in_flight_limit(scenario: Document) -> int:
 
 
 class Worker:
-    """A worker, and the coordinator of its current run."""
+    """Controls one wkbench worker, the process that sends the messages.
+
+    For each run, this class starts a ``wkbench run`` process, called the coordinator, which tells
+    the worker what load to generate.
+    """
 
     def __init__(self, part: Document, spec: Document) -> None:
         self.name: str = part["name"]
@@ -93,7 +101,10 @@ class Worker:
     def request(
         self, method: str, path: str, body: bytes, authorization: str, timeout: float
     ) -> tuple[int, bytes]:
-        """Call the worker's control API and return (status, body). Connection errors give 502."""
+        """Call the worker's control API and return the HTTP status and the response body.
+
+        A connection error is returned as status 502.
+        """
         connection = HTTPConnection(urlsplit(self._part["url"]).netloc, timeout=timeout)
         try:
             connection.request(method, path, body, {"Authorization": authorization})
@@ -105,15 +116,19 @@ class Worker:
             connection.close()
 
     def ask(self, path: str, timeout: float = 2.0) -> Document | None:
-        """GET a JSON object from the worker's control API.
-
-        Returns None unless the status is 200.
-        """
+        """Fetch a JSON object from the worker's control API. Return None if the request fails."""
         code, body = self.request("GET", path, b"", "Bearer " + os.environ[TOKEN], timeout)
         return dict(json.loads(body)) if code == 200 else None
 
     def begin(self, number: int, factor: float, seconds: int, warm: bool) -> None:
-        """Start a coordinator for ``factor`` times the scenario's rate."""
+        """Start a ``wkbench run`` process that makes this worker generate load.
+
+        Args:
+            number: The sequence number of the run, which keeps message IDs unique.
+            factor: The multiplier for the scenario's message rates.
+            seconds: The duration of the load, excluding the warm-up.
+            warm: Whether the cluster is already warmed up, so that the warm-up can be skipped.
+        """
         scenario = copy.deepcopy(self.scenario)
         warmup = "0s" if warm else self._spec["warmup"]
         scenario.setdefault("run", {}).update(
@@ -157,17 +172,20 @@ class Worker:
 
     @property
     def ended(self) -> bool:
-        """Whether its coordinator has ended."""
+        """Whether this worker's ``wkbench run`` process has exited or was never started."""
         return self.coordinator is None or self.coordinator.poll() is not None
 
     @property
     def began(self) -> bool:
-        """Whether this worker was seen to have finished its warm-up in the current run."""
+        """Whether the worker's latest status shows that it has finished its warm-up."""
         phases = self.status.get("active_phase"), self.status.get("completed_phase")
         return "run" in phases or "cooldown" in phases
 
     def error(self) -> str:
-        """Return why its coordinator failed; empty if it has not."""
+        """Return the error message of this worker's ``wkbench run`` process.
+
+        The result is an empty string if the process is still running or has succeeded.
+        """
         code = self.coordinator and self.coordinator.poll()
         if not code:
             return ""
@@ -182,7 +200,7 @@ class Worker:
 
 
 class NotStarted(Exception):
-    """A run ended before all workers had sent their first measured message."""
+    """Raised when ``wkbench run`` exits before its worker has started the measured load."""
 
 
 class Load:

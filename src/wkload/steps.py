@@ -1,7 +1,7 @@
-"""Chooses the rates of a capacity search, and adds up what the load's workers measured.
+"""Chooses the message rates for a capacity search and combines the workers' measurements.
 
-A *step* is a few seconds of load at one rate. The search is exponential search, then bisection at
-the geometric mean. With a limit of 0.2 s for the p99:
+A *step* is a few seconds of load at one rate. The search doubles the rate until a step fails, and
+then bisects at the geometric mean. In this example, a step fails if its p99 latency exceeds 0.2 s:
 
 >>> plan = {"p99": 0.2, "max_rate": 1000, "confirm": False}
 >>> def step(rate, p99):
@@ -11,8 +11,9 @@ the geometric mean. With a limit of 0.2 s for the p99:
 >>> [next_rate(steps[:done], 100.0, plan) for done in range(5)]
 [100.0, 200.0, 400.0, 283.0, 100.0]
 
-The last step repeats an easy rate, to show that the cluster has recovered from the overload.
-Interpolation puts the limit at 238 messages/s, and the run's measured window a little below it:
+The last step repeats a low rate to check that the cluster has recovered from the overload.
+Interpolating between the steps gives a capacity of 238 messages/s. The longer measurement that
+follows the steps uses a slightly lower rate:
 
 >>> window_rate(steps, plan)
 214.0
@@ -39,33 +40,45 @@ ERRORS_KEPT = 3
 
 
 def rate_of(step: Document) -> float:
-    """Return a step's offered messages per second."""
+    """Return the target rate of a load step, in messages per second."""
     return float(step["offered_rate"])
 
 
 def ends(steps: list[Document]) -> tuple[Document | None, Document | None]:
-    """Return the highest step that passed, and the lowest above it that failed."""
+    """Return the two load steps ``(low, high)`` between which the cluster's capacity lies.
+
+    ``low`` is the passing step with the highest rate. ``high`` is the failing step with the next
+    higher rate. Either value is None if there is no such step.
+    """
     low = max((step for step in steps if step["passed"]), key=rate_of, default=None)
     above = [step for step in steps if low is None or rate_of(step) > rate_of(low)]
     return low, min(above, key=rate_of, default=None)
 
 
 def after_overload(steps: list[Document]) -> list[Document]:
-    """Return the steps that ran after the one with the highest rate; none if that one passed."""
+    """Return the load steps that ran after the cluster's heaviest overload.
+
+    The heaviest overload is the step with the highest rate. If that step passed, the list is empty.
+    """
     highest = max(reversed(steps), key=rate_of)
     return [] if highest["passed"] else steps[[s is highest for s in steps].index(True) + 1 :]
 
 
 def next_rate(steps: list[Document], first: float, plan: Document) -> float | None:
-    """Return the next step's messages per second, None after the last step.
+    """Return the rate for the next step of a capacity search, or None if the search is over.
 
-    The rate is raised or lowered until one step has passed and one has failed, and the gap is then
-    bisected. A confirming run starts at the expected lower bound, so it first moves by only
-    BRACKET_RATIO. The first failure may be repeated if it looks like a single stall.
+    Rates are in messages per second. The search works as follows:
 
-    If no step has passed since the overload, the initial search ends with a low rate to check that
-    the cluster has recovered. Any search stops immediately if a worker is lost or a step leaves a
-    backlog.
+    1. Start at the rate ``first``.
+    2. Raise or lower the rate until one step has passed and another has failed. The first failure
+       can be retried if it looks like a brief stall.
+    3. Bisect between the passing rate and the failing rate.
+    4. If no step has passed since the overload, try a low rate to check for recovery.
+
+    If ``plan["confirm"]`` is true, the search verifies an earlier estimate. It then starts with
+    smaller rate changes and skips the recovery check.
+
+    The search ends early if a worker stops responding or a step leaves a backlog of messages.
     """
     if not steps:
         return first
@@ -95,7 +108,11 @@ def next_rate(steps: list[Document], first: float, plan: Document) -> float | No
 
 
 def recovered(steps: list[Document], plan: Document) -> bool | None:
-    """Return whether a step passed after the highest overload; None if that was not tried."""
+    """Return whether the cluster recovered from the heaviest overload of a capacity search.
+
+    The cluster has recovered if a later step passed and the last step left no backlog. The result
+    is None if the search did not test recovery.
+    """
     low, high = ends(steps)
     if low is None or high is None or plan["confirm"] or steps[-1]["lost"]:
         return None
@@ -103,10 +120,13 @@ def recovered(steps: list[Document], plan: Document) -> bool | None:
 
 
 def counted(steps: list[Document], plan: Document) -> list[Document]:
-    """Add the key ``counts`` to each step. It is false for failures that should be ignored.
+    """Return copies of the load steps with an added boolean key, ``counts``.
 
-    A failure is ignored if the same rate passed in another step, or if it followed an overload from
-    which the cluster did not recover.
+    ``counts`` is false for a failed step that says nothing about the cluster's capacity. This
+    happens in two cases:
+
+    - Another step passed at the same rate.
+    - The step ran after an overload from which the cluster did not recover.
     """
     passed = {rate_of(step) for step in steps if step["passed"]}
     damaged = after_overload(steps) if recovered(steps, plan) is False else []
@@ -117,10 +137,11 @@ def counted(steps: list[Document], plan: Document) -> list[Document]:
 
 
 def window_rate(steps: list[Document], plan: Document) -> float:
-    """Return the messages per second for the long, profiled measurement that follows the steps.
+    """Choose the rate, in messages per second, for the measurement after a capacity search.
 
-    In a confirming run, that is the lowest rate that failed. Otherwise it is a tenth below the
-    interpolated capacity, since a rate close to that passes or fails by chance.
+    The rate is normally 10 % below the estimated capacity, because a run right at the capacity
+    would pass or fail by chance. If ``plan["confirm"]`` is true, the failing rate just above the
+    capacity is used instead.
     """
     low, high = ends(steps)
     if low is None or high is None or plan["confirm"]:
@@ -154,12 +175,19 @@ def evaluate_step(step: Document, p99: float) -> Document:
 
 
 def measured(series: Document, *names: str) -> list[Any]:
-    """Return the values of a worker's metrics with these names, without those of the warm-up."""
+    """Return the values of the named metrics from a wkbench worker, excluding the warm-up.
+
+    ``series`` maps keys such as ``logical_sent_total{phase=run}`` to their values.
+    """
     return [v for key, v in series.items() if key.partition("{")[0] in names and "phase=run" in key]
 
 
 def latency(parts: list[Document]) -> Document | None:
-    """Merge latency summaries (in seconds). Each percentile is the maximum over all parts."""
+    """Merge several latency summaries into one, or return None if they contain no samples.
+
+    Percentiles cannot be merged exactly, so the result uses the highest p50 and the highest p99.
+    All latencies are in seconds.
+    """
     count = sum(part["count"] for part in parts)
     if not count:
         return None
@@ -201,9 +229,13 @@ def summary(snapshots: list[Document]) -> Document:
 
 
 def outcome(snapshots: dict[str, Document | None], rate: float, seconds: float) -> Document:
-    """Return the totals of one period of load for load.json, from each worker's metrics.
+    """Combine the workers' metrics for one period of load into an entry for load.json.
 
-    ``snapshots`` has None for a worker that stopped answering.
+    Args:
+        snapshots: The metrics of each worker, keyed by worker name. The value is None for a worker
+            that stopped responding.
+        rate: The target rate, in messages per second.
+        seconds: The duration of the load.
     """
     known = {name: each for name, each in snapshots.items() if each is not None}
     return {

@@ -1,7 +1,9 @@
-"""Replays a recorded incident in real time, over the same HTTP API as the real processes.
+"""Imitates a WuKongIM cluster by replaying a recorded run over HTTP in real time.
 
-Each response is the one recorded at that point of the run; anything else is ``not recorded`` (501;
-404 for an unknown path). No value is made up: only times are changed, by a constant shift to the
-present. The role tests also run this package on hosts and in containers, so it uses only the
-standard library of Python 3.8.
+Each request receives the response that was recorded at the same point in the original run.
+Timestamps are shifted to the present, and resource counters are interpolated between samples. The
+server returns status 501 if a response was not recorded, and 404 for an unknown path.
+
+Tests run this package on other hosts and in containers, so it must use only the Python 3.8 standard
+library.
 """

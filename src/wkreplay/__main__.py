@@ -1,8 +1,10 @@
-"""Replay a recorded incident: ``python -m wkreplay BUNDLE INCIDENT PIDFILE``.
+"""Replay a recorded incident with ``python -m wkreplay BUNDLE INCIDENT PIDFILE``.
 
-The process reserves a free loopback port for each recorded process, and prints the ports as JSON.
-The pidfile is a JSON object that controls the process: the replay begins when ``start_at`` (epoch
-seconds) is added, and it ends when the file is removed or is taken over by another replay.
+The server reserves a loopback port for each recorded process and prints the ports as JSON. It also
+writes a JSON object to PIDFILE, which you can use to control the server:
+
+- To start the replay, add the key ``start_at`` with the current Unix time.
+- To stop the server, delete the file. The server also stops if another replay overwrites the file.
 """
 
 from __future__ import annotations
@@ -22,7 +24,10 @@ POLL_SECONDS = 0.1
 
 
 def main(bundle: str, incident: str, pidfile: str) -> None:
-    """Serve the unpacked ``bundle`` for as long as the pidfile names this process."""
+    """Replay the recorded run in the directory ``bundle``.
+
+    The server runs until ``pidfile`` is deleted or contains the PID of another process.
+    """
     recording = Recording(Path(bundle))
     names = (*recording.numbers, recording.sim_name, CONTROL)
     waiting = {name: bind(("127.0.0.1", 0)) for name in names}

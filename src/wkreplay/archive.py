@@ -20,7 +20,13 @@ from wkreplay.errors import ReplayError
 
 @dataclass(frozen=True)
 class Limits:
-    """Limits for an archive: number of members and directories, bytes of a member, total bytes."""
+    """Limits that prevent an untrusted archive from filling the disk.
+
+    Attributes:
+        members: The maximum number of files and directories.
+        member_bytes: The maximum unpacked size of one file.
+        total_bytes: The maximum unpacked size of all files together.
+    """
 
     members: int
     member_bytes: int
@@ -69,11 +75,17 @@ def unpack(
     limits: Limits,
     problem: Callable[[PurePosixPath], str | None] = lambda name: None,
 ) -> list[str]:
-    """Unpack the regular files of a tar archive into ``target``; return what was refused, and why.
+    """Safely extract the regular files of a tar archive into the directory ``target``.
 
-    Links, devices, absolute paths, ``..`` and files that exceed the limits are refused. So is any
-    name for which ``problem`` returns a reason. If the archive is damaged, the files before the
-    damage are still unpacked. Raises ReplayError if the damage leaves no files.
+    Links, devices, paths outside the target and files that exceed the limits are skipped. The
+    callback ``problem`` can reject further paths by returning a reason. A damaged archive is
+    extracted up to the point of the damage.
+
+    Returns:
+        Messages that say which entries were skipped and why.
+
+    Raises:
+        ReplayError: The archive is so damaged that nothing could be extracted.
     """
     refused = []
     directories: set[PurePosixPath] = set()
@@ -107,10 +119,12 @@ def unpack(
 
 
 def unpack_bundle(archive: Path, target: Path) -> Path:
-    """Unpack a bundle into the new directory ``target``, without the archive's top directory.
+    """Extract the archive of a recorded run into the new directory ``target``.
 
-    Raises ReplayError when the target exists, or the archive is damaged, unsafe, or has more than
-    one top directory; then no target is left.
+    The archive must contain a single top-level directory, which becomes ``target``.
+
+    Raises ReplayError if the target already exists, or if the archive is damaged, unsafe or has a
+    different layout. A failed call leaves no partial files behind.
     """
     if target.exists():
         raise ReplayError(f"{target} exists already: use a new directory")
@@ -162,7 +176,11 @@ class _Bounded:
 
 
 def members(archive: Path, limits: Limits) -> Iterator[tuple[tarfile.TarFile, tarfile.TarInfo]]:
-    """Yield the open archive with each of its members, within the limits."""
+    """Yield a ``(TarFile, TarInfo)`` pair for each entry of a plain or compressed tar archive.
+
+    The archive is streamed, so read each entry before advancing to the next. Raises
+    ``tarfile.ReadError`` if a header or the decompressed stream is too large.
+    """
     most = 2 * limits.total_bytes + 4096 * limits.members + _BLOCK
     with archive.open("rb") as handle:
         magic = handle.read(8)

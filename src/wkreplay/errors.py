@@ -1,5 +1,5 @@
-"""Errors with a message for the user."""
+"""Defines the exception that the replay package raises."""
 
 
 class ReplayError(Exception):
-    """The recording or a command is invalid; the message says why."""
+    """Raised when a recorded run cannot be unpacked or read. The message is meant for the user."""

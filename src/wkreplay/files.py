@@ -28,26 +28,32 @@ class Timeline:
         self._times = [event.at for event in self.events]
 
     def at(self, moment: int) -> Event | None:
-        """Return the latest event at or before the moment."""
+        """Return the latest event at or before ``moment``, or None if there is no such event."""
         index = bisect.bisect_right(self._times, moment)
         return self.events[index - 1] if index else None
 
     def at_or_first(self, moment: int) -> Event | None:
-        """Return the latest event at or before the moment, else the first; None without any."""
+        """Return the latest event at or before ``moment``, falling back to the first event.
+
+        Returns None only if the timeline is empty.
+        """
         return self.at(moment) or (self.events[0] if self.events else None)
 
     def until(self, moment: int) -> list[Event]:
-        """Return all events at or before the moment."""
+        """Return all events up to and including ``moment``, a Unix time in nanoseconds."""
         return self.events[: bisect.bisect_right(self._times, moment)]
 
     def after(self, moment: int) -> Event | None:
-        """Return the first event after the moment."""
+        """Return the first event after ``moment``, or None if there is no later event."""
         index = bisect.bisect_right(self._times, moment)
         return self.events[index] if index < len(self.events) else None
 
 
 def read_rows(path: Path, time_key: str = "sample_time") -> Timeline:
-    """Return the rows of a JSON-lines file; those without a time are skipped."""
+    """Read a JSON Lines file into a timeline that is sorted by the field ``time_key``.
+
+    Rows that are invalid or have no timestamp are skipped. A missing file gives an empty timeline.
+    """
     events = []
     with contextlib.suppress(OSError), path.open("rb") as lines:
         for line in lines:
@@ -58,7 +64,7 @@ def read_rows(path: Path, time_key: str = "sample_time") -> Timeline:
 
 
 def read_object(path: Path) -> Row:
-    """Return the JSON object in a file, or an empty one when it is missing or unreadable."""
+    """Read a JSON object from a file. Return an empty dict if the file is missing or invalid."""
     with contextlib.suppress(OSError, ValueError):
         value = json.loads(path.read_text("utf-8", "replace"))
         if isinstance(value, dict):

@@ -1,4 +1,4 @@
-"""Reads a bundle for a replay."""
+"""Loads the samples of a recorded run into timelines that the replay server can query."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _ERRORS = {
 
 
 def classify_error(text: str | None) -> str:
-    """Return how a request failed: refused, reset, closed, hang or unknown."""
+    """Classify an HTTP client's error as "refused", "reset", "closed", "hang" or "unknown"."""
     low = (text or "").lower()
     return next(
         (state for state, words in _ERRORS.items() if any(w in low for w in words)), UNKNOWN
@@ -40,10 +40,13 @@ def classify_error(text: str | None) -> str:
 
 
 class Recording:
-    """The recorded data of a bundle. Plain bundles (without a manifest) have less of it."""
+    """The samples of a recorded run, loaded from its bundle directory.
+
+    Only status.jsonl is required. If another sample file is missing, its timeline is empty.
+    """
 
     def __init__(self, root: Path) -> None:
-        """Read the bundle. Raises ReplayError if it has no status timeline."""
+        """Load the bundle at ``root``. Raises ReplayError if status.jsonl has no valid rows."""
         self.root = root
         self.topology = read_object(root / "topology.json")
         self.status = read_rows(root / "status.jsonl")

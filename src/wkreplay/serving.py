@@ -1,4 +1,4 @@
-"""The HTTP server of a replayed process, which fails in the same ways as the recorded one."""
+"""Serves recorded HTTP responses and reproduces recorded failures, such as connection resets."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ from wkreplay.surfaces import Answer, Surface
 
 
 def bind(address: tuple[str, int]) -> socket.socket:
-    """Return a TCP socket that reserves an address, but refuses connections until it listens."""
+    """Reserve an address by binding a TCP socket to it, and return the socket.
+
+    Connections are refused until the caller calls ``listen()``.
+    """
     sock = socket.socket()
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     sock.bind(address)
@@ -24,7 +27,10 @@ def bind(address: tuple[str, int]) -> socket.socket:
 
 
 class Listener(threading.Thread):
-    """Replays one process: its port is open, closed or hangs as it did in the recording."""
+    """A server thread that imitates one recorded node or load simulator.
+
+    The server responds, hangs or refuses connections at the same times as the original process did.
+    """
 
     def __init__(self, surface: Surface, incident: str, sock: socket.socket) -> None:
         super().__init__(name=f"replay-{surface.name}", daemon=True)
@@ -34,7 +40,7 @@ class Listener(threading.Thread):
         self._open = False
 
     def run(self) -> None:
-        """Accept connections for ever."""
+        """Accept connections forever, except at times when the recorded process refused them."""
         while True:
             state = self.surface.reachable(self.surface.clock.moment())
             if self._open and state == REFUSED:
@@ -56,7 +62,11 @@ class Listener(threading.Thread):
             Handler(connection, peer, self)
 
     def wait_while_mute(self, connection: socket.socket, since: int) -> bool:
-        """Delay a request while the process hangs; return False if the client disconnects."""
+        """Block a request for as long as the recorded process was unresponsive.
+
+        ``since`` is the time in the recording at which the wait began. Returns True when the
+        process responds again, or False if the client disconnects first.
+        """
         while self.surface.mute(since, self.surface.clock.moment()):
             if select.select([connection], [], [], 0.1)[0] and not connection.recv(4096):
                 return False

@@ -1,4 +1,8 @@
-"""The responses of each replayed process at a given time of the recording."""
+"""Looks up the recorded response for each HTTP request during a replay.
+
+A *surface* is the HTTP API of one recorded process. A *moment* is a time in the recording, in
+nanoseconds since the Unix epoch.
+"""
 
 from __future__ import annotations
 
@@ -42,7 +46,11 @@ CUMULATIVE = {
 
 
 class Answer(NamedTuple):
-    """One HTTP response, or how the request fails (``state``)."""
+    """An HTTP response or a connection failure to replay.
+
+    If ``state`` is ``UP``, the response is sent after ``delay_s`` seconds. Other states, such as
+    ``RESET`` or ``HANG``, make the request fail instead.
+    """
 
     code: int = 200
     body: bytes = b""
@@ -62,7 +70,11 @@ def json_answer(value: Any, delay_s: float = 0.0) -> Answer:
 
 
 def failure(error: Any) -> Answer:
-    """Return the failure for a recorded error text; HTTP errors are recorded as "HTTP 503"."""
+    """Convert a recorded error message into an :class:`Answer` that reproduces the error.
+
+    For example, "HTTP 503" gives a response with status 503, and "timed out" makes the request
+    hang. An unrecognized message gives ``NOT_RECORDED``.
+    """
     status = re.search(r"\bHTTP ([1-5]\d\d)\b", str(error))
     if status:
         return Answer(int(status[1]))
@@ -71,15 +83,20 @@ def failure(error: Any) -> Answer:
 
 
 def slowness(row: Row) -> float:
-    """Return a recorded response time in seconds, 0 if it is below SLOW_MS."""
+    """Return the number of seconds by which to delay a replayed response.
+
+    The delay is the recorded response time, up to 60 seconds. Response times below ``SLOW_MS`` give
+    no delay, because they are mostly network latency.
+    """
     took = row.get("took_ms")
     return min(took, 60000.0) / 1000 if isinstance(took, (int, float)) and took >= SLOW_MS else 0.0
 
 
 class Clock:
-    """The recording's clock, shifted to the present by a whole number of milliseconds.
+    """Converts the current time to the corresponding time in a recording.
 
-    It reads the host's clock only once, so that the replay does not jump when that clock is set.
+    ``start_at`` is the Unix time at which the replay begins. The clock is monotonic, so the replay
+    does not jump if the system time changes.
     """
 
     def __init__(self, recording: Recording, start_at: float) -> None:
@@ -92,7 +109,10 @@ class Clock:
 
 
 class Surface:
-    """The responses of a replayed process; subclasses add the paths of nodes and simulator."""
+    """Base class for the replayed HTTP API of one process.
+
+    Subclasses implement :meth:`own` to serve the endpoints of a node or of the load simulator.
+    """
 
     def __init__(self, name: str, recording: Recording, clock: Clock) -> None:
         self.name = name
@@ -102,24 +122,34 @@ class Surface:
         self._lock = threading.Lock()
 
     def reachable(self, moment: int) -> str:
-        """Return the state of the process at that moment."""
+        """Return the state of the process, such as ``UP`` or ``HANG``, at a recorded time."""
         return UP
 
     def mute(self, since: int, moment: int) -> bool:
-        """Return whether a request that was sent at ``since`` is still hanging at ``moment``."""
+        """Return whether a hanging request should keep hanging.
+
+        ``since`` is the time of the request, and ``moment`` is the current time in the recording.
+        """
         return self.reachable(moment) == HANG
 
     def own(self, path: str, query: str, moment: int) -> Answer:
-        """Return the response for a path of the real process."""
+        """Look up the recorded response for an endpoint. Subclasses must implement this method."""
         raise NotImplementedError
 
     def answer(self, path: str, query: str, moment: int) -> Answer:
-        """Return the response at that moment."""
+        """Return the response to a request at the given time in the recording.
+
+        If the process was unreachable at that time, the result describes the connection failure.
+        """
         state = self.reachable(moment)
         return self.own(path, query, moment) if state in (UP, UNKNOWN) else Answer(state=state)
 
     def harness(self, what: str, moment: int) -> Answer:
-        """Return data that the collector of a live stack gets from the engine, files and /proc."""
+        """Return recorded data that originally came from Docker, /proc or a file.
+
+        ``what`` selects the data. It is ``resource``, ``host``, ``events``, ``logs/<kind>`` or
+        ``bundle/<file>``. ``moment`` is the current time in the recording.
+        """
         recording, (kind, _, name) = self.recording, what.partition("/")
         row: Row | None = None
         if kind == "resource":
@@ -159,7 +189,11 @@ class Surface:
         return str(next(iter(hosts)) if len(hosts) == 1 else mine and mine[0].get("host"))
 
     def log_until(self, kind: str, moment: int) -> list[bytes] | None:
-        """Return a log's lines up to that moment, with shifted times; None without such a log."""
+        """Return the log lines that the process had written by the given time in the recording.
+
+        ``kind`` selects the log, such as "app" or "error". Timestamps are shifted to the present.
+        Returns None if that log was not recorded.
+        """
         with self._lock:
             if kind not in self._logs:
                 path = self.recording.root / "logs" / kind / f"{self.name}.log"
@@ -180,7 +214,10 @@ class Surface:
 
 
 class ControlSurface(Surface):
-    """Serves the data from engine, files and /proc, also while the processes don't respond."""
+    """Serves the recorded logs, Docker events and resource usage of all processes.
+
+    This API has its own port, so it stays available while a replayed node is down.
+    """
 
     def __init__(self, processes: list[Surface], recording: Recording, clock: Clock) -> None:
         super().__init__(CONTROL, recording, clock)
@@ -194,11 +231,11 @@ class ControlSurface(Surface):
 
 
 class SimSurface(Surface):
-    """The simulator, which serves /status.
+    """Replays the /status endpoint of the load simulator.
 
-    A CPU-starved simulator answers some requests late and others not at all. In such a period, a
-    replayed request gets the result of the nearest recorded request. Waiting for the next recorded
-    response instead would cause many more timeouts than the recording had.
+    A simulator that is short of CPU answers only some requests. During such a period, each replayed
+    request gets the outcome of the recorded request that is closest in time. This keeps the share
+    of timeouts close to that of the original run.
     """
 
     def _event(self, moment: int) -> Event:
@@ -210,15 +247,18 @@ class SimSurface(Surface):
         return event
 
     def reachable(self, moment: int) -> str:
-        """Return whether the simulator answered, hung or refused at that recorded moment."""
+        """Return the simulator's state, such as ``UP`` or ``HANG``, at a recorded time."""
         return _status_state(self._event(moment))
 
     def mute(self, since: int, moment: int) -> bool:
-        """Return whether a request to the simulator that was sent at ``since`` still hangs."""
+        """Return whether the simulator was unresponsive at ``since``, the time of the request.
+
+        Such a request is never answered, so the current time ``moment`` is ignored.
+        """
         return self.reachable(since) == HANG
 
     def own(self, path: str, query: str, moment: int) -> Answer:
-        """Return the simulator's recorded response for a path at that moment."""
+        """Return the /status response that was recorded at ``moment``, or 404 for other paths."""
         if path != "/status":
             return UNKNOWN_PATH
         row = self._event(moment).row
@@ -232,17 +272,17 @@ def _status_state(event: Event) -> str:
 
 
 class NodeSurface(Surface):
-    """A node: health, metrics, debug and pprof."""
+    """Replays the health, metrics, debug and pprof endpoints of one WuKongIM node."""
 
     _profiled = False
 
     def reachable(self, moment: int) -> str:
-        """Return whether the node answered, hung or refused at that moment of the recording."""
+        """Return the node's state, such as ``UP`` or ``HANG``, at a time in the recording."""
         event = self.recording.reach[self.name].at_or_first(moment)
         return str(event.row["state"]) if event else UNKNOWN
 
     def own(self, path: str, query: str, moment: int) -> Answer:
-        """Return the node's recorded response for a path at that moment."""
+        """Return the response that the node gave for ``path`` at a time in the recording."""
         if path in ("/healthz", "/readyz"):
             return self._probe(path[1:], moment)
         if path == "/metrics":
@@ -332,17 +372,21 @@ class NodeSurface(Surface):
 
 
 def surfaces_of(recording: Recording, clock: Clock) -> list[Surface]:
-    """Return the surfaces of all nodes, of the simulator, and of the control API."""
+    """Create the HTTP APIs that are needed to replay a recording.
+
+    The list has one API for each node, one for the load simulator, and a control API that serves
+    logs and resource usage.
+    """
     nodes = [NodeSurface(name, recording, clock) for name in recording.numbers]
     processes = [*nodes, SimSurface(recording.sim_name, recording, clock)]
     return [*processes, ControlSurface(processes, recording, clock)]
 
 
 def between(timeline: Timeline | None, moment: int) -> Row | None:
-    """Return the latest row, with its counters interpolated towards the next row.
+    """Return the resource usage at ``moment``, interpolating counters between recorded samples.
 
-    Without this, a collector with the same interval as the recording would sometimes read a row
-    twice, because of jitter, and the counters would seem to stand still.
+    Without interpolation, two consecutive requests could receive the same sample, and the process
+    would appear to be idle. Returns None if there is no sample at or before that time.
     """
     if timeline is None or (event := timeline.at(moment)) is None:
         return None
@@ -360,10 +404,11 @@ def between(timeline: Timeline | None, moment: int) -> Row | None:
 
 
 def docker_usage(name: str, stats: dict[str, Timeline], moment: int) -> Row | None:
-    """Return a container's resource usage from `docker stats`; None when it is unknown.
+    """Estimate a container's resource usage at ``moment`` from recorded ``docker stats`` rows.
 
-    CPU seconds are the sum of its CPU percentages over time; each percentage is for the time since
-    the row before.
+    ``stats`` maps each service name to its rows. The rows only contain CPU percentages, so the
+    total CPU time is calculated by integrating them over time. Returns None if the usage is
+    unknown.
     """
     timeline = stats[name]
     events = timeline.until(moment)

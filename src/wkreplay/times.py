@@ -22,7 +22,10 @@ def parse_time(text: str) -> int:
 
 
 def shift_time(text: str, shift_ms: int) -> str:
-    """Shift an ISO time by shift_ms and keep its format; return any other text unchanged."""
+    """Add ``shift_ms`` milliseconds to an ISO 8601 timestamp, preserving its format.
+
+    Text that is not a valid UTC timestamp is returned unchanged.
+    """
     try:
         seconds, rest = divmod(parse_time(text) + shift_ms * 10**6, 10**9)
     except ValueError:
@@ -39,7 +42,11 @@ _LOG_TIME = re.compile(
 
 
 def shift_log_line(line: bytes, shift_ms: int) -> tuple[int, bytes]:
-    """Return a log line's time (0 without one), and the line with its times shifted by shift_ms."""
+    """Add ``shift_ms`` milliseconds to the timestamp of a log line.
+
+    Returns the original time in nanoseconds since the epoch, and the modified line. If the line has
+    no timestamp, the result is ``(0, line)``.
+    """
     match = _LOG_TIME.match(line[:512])
     if not match:
         return 0, line
@@ -65,7 +72,10 @@ _EPOCH_GAUGE = re.compile(
 
 
 def shift_metrics(text: bytes, shift_ms: int) -> bytes:
-    """Shift gauges whose value is a time (Unix seconds); all else stays the same."""
+    """Add ``shift_ms`` milliseconds to each timestamp gauge in a Prometheus /metrics response.
+
+    An example of such a gauge is ``process_start_time_seconds``. Other metrics are not changed.
+    """
 
     def move(match: re.Match[bytes]) -> bytes:
         moment = float(match[2])
@@ -80,5 +90,8 @@ _EVENT_TIME = re.compile(rb'([{,]"(?:time|started)":)(\d{1,11}(?:\.\d+)?)')
 
 
 def shift_client_events(text: bytes, shift_ms: int) -> bytes:
-    """Shift the times (Unix seconds) in the verifying client's history or in its fault events."""
+    """Add ``shift_ms`` milliseconds to each timestamp in a log of the verifying client.
+
+    ``text`` is the content of client/history.jsonl or client/faults.jsonl.
+    """
     return _EVENT_TIME.sub(lambda m: b"%s%.4f" % (m[1], float(m[2]) + shift_ms / 1000), text)

@@ -1,7 +1,8 @@
-"""Makes a bundle from the collectors' archives and the controller's own data.
+"""Assembles a bundle from the hosts' evidence archives and the controller's own files.
 
-The files are assembled and redacted in a temporary directory and then moved into the bundle, the
-manifest last. So a bundle with a manifest is complete, and never contained a secret.
+The files are prepared and redacted in a temporary directory, so unredacted files never appear in
+the bundle. The manifest is moved into the bundle last. Its presence therefore shows that the
+assembly finished.
 """
 
 from __future__ import annotations
@@ -53,17 +54,24 @@ def assemble(
 ) -> manifest.Manifest:
     """Write the bundle of a run and return its manifest.
 
-    ``tars`` maps each host to its collector's archive, or to a directory of imported files, which
-    are moved. A host without either is recorded as failed. ``run_file`` is run.json, and the
-    verifying client's files are taken from its directory.
-    ``references`` maps names to files for ``references/``, in addition to those listed in run.json.
-    ``clocks`` is the directory with the hosts' clock readings and problems. ``secrets`` are values
-    to redact in addition to those found in the configuration. ``interrupted`` says why the run
-    ended early. ``left_on_hosts`` lists the hosts that still have evidence. Only a bundle with such
-    a list can be assembled again, to add evidence that was fetched later.
+    Args:
+        bundle_dir: The directory to write.
+        tars: The evidence archive of each host. A directory of imported files is also accepted, and
+            is moved. A host without evidence is recorded as failed.
+        run_file: The path of run.json. The verifying client's files are read from the same
+            directory.
+        topology_file: The path of topology.json.
+        references: Additional files to store as ``references/<name>.json``.
+        clocks: The directory that contains the hosts' clock readings and error messages.
+        secrets: Values to redact in addition to the secrets in the configuration.
+        interrupted: The reason why the run ended early, if it did.
+        left_on_hosts: The hosts that still have evidence. If any are listed, the bundle can be
+            assembled again later to add their evidence.
 
-    Raises UsageError if the bundle already exists, InfraError for an invalid topology, and
-    TriageError if a generated document is invalid.
+    Raises:
+        UsageError: The directory already contains a finished bundle.
+        InfraError: The topology file is invalid.
+        TriageError: A generated file does not match its schema.
     """
     earlier = read_object(bundle_dir / layout.MANIFEST) or {}
     if (bundle_dir / layout.MANIFEST).exists() and not earlier.get(manifest.LEFT):
@@ -111,9 +119,10 @@ def scratch_prefix(bundle_dir: Path) -> str:
 
 
 def hash_key(runs: Path) -> bytes:
-    """Return the key for hashing redacted values, and create it in ``runs`` on first use.
+    """Return the secret key that is used to hash redacted values.
 
-    The key is empty if its file can't be read or written. Secrets are then redacted without a hash.
+    The key is created on first use and stored in the ``runs`` directory. If the key file cannot be
+    read or written, the result is empty, and secrets are redacted without a hash.
     """
     file = runs / HASH_KEY
     with suppress(OSError, TriageError), private_files.locked(runs):
@@ -222,13 +231,18 @@ def _move_into_place(stage: Path, bundle_dir: Path) -> None:
 
 
 class ControllerFiles(Evidence):
-    """Writes the controller's files into a bundle, and records the result of each.
+    """Adds files from the controller machine, such as configuration files, to a bundle.
 
-    Existing files are not overwritten, because a replay supplies them from its recording.
+    The success or failure of each write is recorded for the manifest. :meth:`text` and :meth:`copy`
+    never overwrite a file, so a replayed run keeps the files of the original recording.
     """
 
     def add_run(self, run: RunRecord, topology: Topology, references: Mapping[str, Path]) -> None:
-        """Write the files about a run. Raises UsageError for an invalid name of a reference."""
+        """Write a run's environment, git state, configuration and topology into the bundle.
+
+        Each file in ``references`` is copied to ``references/<name>.json``. Raises UsageError if a
+        reference has an invalid name.
+        """
         self.text("env", "env.txt", _env_text(run))
         self.text("git", "git.txt", _git_text(run))
         workload = _workload(run)
@@ -251,12 +265,16 @@ class ControllerFiles(Evidence):
             self.copy("references", f"references/{name}.json", source)
 
     def document(self, name: str, document: Mapping[str, Any]) -> None:
-        """Write ``name``.json."""
+        """Write a JSON document into the bundle as ``<name>.json``."""
         self.add_file(name, f"{name}.json", object_text(document).encode())
         self.tally(name).settle("ok")
 
     def add_clocks(self, folder: Path) -> None:
-        """Write clocks.json if there are readings, and mark it partial if a clock jumped."""
+        """Write clocks.json from the hosts' clock readings in ``folder``, if there are any.
+
+        If a clock jumped during the run, the "clocks" entry in the manifest gets the status
+        "partial".
+        """
         document = host_clocks.document(folder)
         if document is not None:
             checked(document, host_clocks.Clocks, "clocks.json", TriageError)
@@ -265,11 +283,18 @@ class ControllerFiles(Evidence):
                 self.tally("clocks").settle("partial", text)
 
     def text(self, collector: str, name: str, text: str) -> None:
-        """Write a text file."""
+        """Write a text file into the bundle, unless the file already exists.
+
+        ``collector`` names the manifest entry that records the result.
+        """
         self._keep(collector, name, lambda: text.encode(errors="replace"))
 
     def copy(self, collector: str, name: str, source: str | Path | None) -> None:
-        """Copy a file; if that fails, ``<name>.err`` says why."""
+        """Copy a file into the bundle, unless the bundle already has a file with that name.
+
+        If the copy fails, the reason is written to ``<name>.err``. ``collector`` names the manifest
+        entry that records the result.
+        """
 
         def content() -> bytes:
             if source is None or not Path(source).is_file():
@@ -283,7 +308,7 @@ class ControllerFiles(Evidence):
         self.store(collector, name, existing.read_bytes if existing.exists() else content)
 
     def rows(self) -> list[dict[str, Any]]:
-        """Return the manifest's rows for these files, with their names."""
+        """Return the controller's entries for the ``collectors`` list of the bundle manifest."""
         return [{**tally.row(layout.CONTROLLER), "duration_s": None} for tally in self.tallies()]
 
 

@@ -1,7 +1,9 @@
-"""Reads a bundle: its identity, nodes, workload and window, and citations of its files.
+"""Opens a bundle, the directory that contains all evidence from one run.
 
-There are two layouts: the full one (with ``manifest.json``), and the plain one that WuKongIM's own
-script writes. What a plain bundle lacks is inferred, and each inference is listed.
+Two layouts are supported. wktriage writes the full layout, which includes ``manifest.json``.
+WuKongIM's own collection script writes the plain layout, which does not record the nodes, workload
+or measurement window. These facts are inferred from other files, and ``Bundle.inferred`` lists each
+inference.
 """
 
 from __future__ import annotations
@@ -41,7 +43,7 @@ def _shortened(text: str) -> str:
 
 
 def is_bundle(directory: Path) -> bool:
-    """Return whether a directory has any of the files that mark a bundle, in either layout."""
+    """Return whether a directory contains a typical bundle file, such as manifest.json."""
     return any((directory / mark).exists() for mark in (*_MARKER_FILES, "topology.json"))
 
 
@@ -76,9 +78,10 @@ class Bundle(EvidenceFiles):
 
     @classmethod
     def open(cls, path: Path, budget: Budget | None = None) -> Bundle:
-        """Open the bundle at ``path``; the default ``budget`` is that of the running command.
+        """Open a bundle directory for reading.
 
-        Raises UsageError when it is not a directory, or has no file of a bundle.
+        ``budget`` limits the CPU time and memory that reading can use. It defaults to the budget of
+        the current command. Raises UsageError if ``path`` is not a bundle directory.
         """
         root = Path(path)
         if not root.is_dir():
@@ -104,19 +107,25 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def texts(self) -> list[str]:
-        """The standalone text files: logs, stacks or ``pprof -top`` output. Empty for a run."""
+        """The paths of the standalone text files, such as logs or stack dumps, in this bundle.
+
+        The list is empty if the bundle was recorded during a run.
+        """
         return [
             f for f in self.files if self.is_standalone and f.startswith(f"{layout.STANDALONE}/")
         ]
 
     @cached_property
     def execution_traces(self) -> list[str]:
-        """The files with Go's execution trace of a node."""
+        """The paths of the Go execution traces in this bundle."""
         return [f for f in self.files if f.startswith(f"{layout.TRACES}/") and f.endswith(".trace")]
 
     @cached_property
     def scrapes(self) -> list[str]:
-        """The standalone scrapes of /metrics. A run stores its scrapes in ``metrics/`` instead."""
+        """The paths of the Prometheus metrics files that the user passed as standalone files.
+
+        Metrics that were collected during a run are stored in ``metrics/`` and are not listed here.
+        """
         return [file for file in self.files if file.startswith(f"{layout.SCRAPES}/")]
 
     # -- identity and citations ---------------------------------------------------------------
@@ -128,24 +137,37 @@ class Bundle(EvidenceFiles):
         return {entry["path"]: str(entry.get("sha256")) for entry in files}
 
     def entries(self, key: str) -> list[dict[str, Any]]:
-        """Return the objects in the manifest's list ``key``. Invalid entries are left out."""
+        """Return a list from the manifest, such as "files" or "collectors".
+
+        Items that are not JSON objects are skipped. The result is empty if the list is missing.
+        """
         entries = (self.manifest or {}).get(key)
         return [e for e in entries if isinstance(e, dict)] if isinstance(entries, list) else []
 
     @property
     def manifest_sha256(self) -> str | None:
-        """The hash of the manifest, which identifies the whole content; None without a manifest."""
+        """The SHA-256 hash of manifest.json, or None if the bundle has no manifest.
+
+        The manifest lists the hash of every evidence file, so this hash identifies all the
+        evidence.
+        """
         return self.sha256(layout.MANIFEST) or None
 
     @cached_property
     def altered(self) -> list[str]:
-        """The files of the manifest that are missing or were changed. This hashes all files."""
+        """The paths of the files that were changed or deleted after the manifest was written.
+
+        The first access can be slow, because it hashes every file.
+        """
         listed = (rel for rel in sorted(self._listed) if rel not in self.too_large)
         return [rel for rel in listed if self.sha256(rel) != self._listed[rel]]
 
     @cached_property
     def mismatches(self) -> list[str]:
-        """All differences between the files and the manifest. This hashes all files."""
+        """A message for each difference between the bundle's files and its manifest.
+
+        The first access can be slow, because it hashes every file.
+        """
         if self.manifest is None:
             unread = self.exists(layout.MANIFEST)
             return ["manifest.json is unreadable, so no file can be checked"] * unread
@@ -160,7 +182,11 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def collected(self) -> dict[str, float]:
-        """The number of files by collector, for those that ran according to the manifest."""
+        """A mapping from each collector name, such as "metrics", to the number of files it wrote.
+
+        Collectors that did not run are omitted. If a collector ran on several hosts, the highest
+        count is used.
+        """
         ran = (c for c in self.entries("collectors") if c.get("status") not in _NOT_RUN)
         files: dict[str, float] = {}
         for collector in ran:
@@ -175,18 +201,23 @@ class Bundle(EvidenceFiles):
 
     @property
     def expected_rows(self) -> list[str]:
-        """The JSON-lines files that were collected, or that WuKongIM's script writes."""
+        """The names of the JSON-lines files that this bundle should contain.
+
+        The names normally come from the manifest. A bundle without a manifest should contain the
+        two files that WuKongIM's collection script writes.
+        """
         if not self.collected:
             return ["status.jsonl", "docker-stats.jsonl"]
         return [file for file in layout.ROWS if self.collected.get(file.removesuffix(".jsonl"))]
 
     def lost(self, silent: Container[str] = ()) -> float:
-        """Return how much evidence is missing, on a scale from 0 to 3.
+        """Return a score for missing evidence, from 0 (nothing is missing) to 3 (all is missing).
 
-        The result is the sum of the missing fractions of JSON-lines files, scrapes and logs. The
-        manifest determines which files are expected. Without a manifest, the files of WuKongIM's
-        script are expected. A file does not count as missing if an ``.err`` file gives the reason,
-        or if it is a scrape of one of the ``silent`` nodes.
+        JSON-lines files, metric scrapes and logs each contribute up to 1 point. For example, the
+        score is 0.5 if half of the logs are missing. A file does not count as missing if an
+        ``.err`` file explains its absence.
+
+        ``silent`` lists the nodes from which no scrapes are expected.
         """
         if self.is_standalone:
             return 0.0
@@ -204,7 +235,10 @@ class Bundle(EvidenceFiles):
 
     @cached_property
     def scraped_once(self) -> bool:
-        """Whether nodes were only scraped after the window, as WuKongIM's script does."""
+        """Whether the bundle has only one metrics scrape per node, taken after the measurement.
+
+        WuKongIM's own collection script produces such bundles.
+        """
         scrapes = [file for file in self.files if file.startswith("metrics/")]
         earlier = any("-before." in file or "/series/" in file for file in scrapes)
         ours = self.exists(layout.MANIFEST) or self.exists("window.json")
@@ -251,11 +285,11 @@ class Bundle(EvidenceFiles):
         )
 
     def metrics_key(self, node: str) -> str:
-        """Return the name of a node in metrics and pprof files: ``node<id>``."""
+        """Return the short name that a node has in file names, such as "node1" for "wk-node1"."""
         return f"node{self._ids[node]}"
 
     def node_by_id(self, number: object) -> str | None:
-        """Return the name of the node with that WuKongIM node id, or None."""
+        """Return the node name for a numeric WuKongIM node id, or None if the id is unknown."""
         return self._names.get(str(number))
 
     @cached_property

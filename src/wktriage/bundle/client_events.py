@@ -1,8 +1,11 @@
-"""The formats of the three files in ``client/`` of a bundle. Their schemas are generated.
+"""Defines the formats of the three files in a bundle's ``client/`` directory.
 
-``plan.json`` says what the user requested, ``history.jsonl`` what the verifying client saw, and
-``faults.jsonl`` what was done to the nodes. All times are seconds since the epoch on the
-controller's clock. Nodes have their names from ``topology.json``. No file contains a token.
+- ``plan.json`` contains the fault and the time limits that the user requested.
+- ``history.jsonl`` contains the events that the verifying client observed.
+- ``faults.jsonl`` records when the fault was injected and healed.
+
+All times are epoch seconds on the controller's clock. Node names match ``topology.json``. The files
+never contain authentication tokens. Their JSON schemas are generated from this module.
 """
 
 from typing import Annotated, Literal

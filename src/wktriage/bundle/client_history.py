@@ -1,7 +1,7 @@
-"""Reads the files of the verifying client and of the fault from ``client/`` of a bundle.
+"""Reads the verifying client's records and the fault log from a bundle's ``client/`` directory.
 
-Other readers skip damaged lines. This one rejects the whole file, because one missing delivery
-would look like a defect of the server, and one missing acknowledgement would hide a lost message.
+A single damaged line makes the whole file unusable. Skipping the line would give wrong results. For
+example, a skipped delivery would look like a message that the server lost.
 """
 
 from __future__ import annotations
@@ -46,7 +46,10 @@ def was_requested(bundle: Bundle) -> bool:
 
 
 def read_plan(bundle: Bundle) -> ClientPlan:
-    """Return what the user requested. Raises UnusableHistoryError."""
+    """Read the requested fault and time limits from ``client/plan.json``.
+
+    Raises UnusableHistoryError if the file is missing, damaged, modified or too large.
+    """
     try:
         return msgspec.json.decode(_content(bundle, PLAN, MAX_SMALL_FILE_BYTES), type=ClientPlan)
     except (msgspec.DecodeError, ValueError, RecursionError):
@@ -54,12 +57,20 @@ def read_plan(bundle: Bundle) -> ClientPlan:
 
 
 def read_faults(bundle: Bundle) -> list[FaultEvent]:
-    """Return the steps of the fault, one for each line. Raises UnusableHistoryError."""
+    """Read the events that record when a fault was injected and when it was healed.
+
+    Raises UnusableHistoryError if ``client/faults.jsonl`` is missing, damaged, modified or too
+    large.
+    """
     return _rows(bundle, FAULTS, FaultEvent, MAX_SMALL_FILE_BYTES)
 
 
 def read_events(bundle: Bundle) -> list[Event]:
-    """Return the events of a complete history, one for each line. Raises UnusableHistoryError."""
+    """Read all events that the verifying client recorded in ``client/history.jsonl``.
+
+    Raises UnusableHistoryError if the client stopped early, or if the file is missing, incomplete,
+    damaged, modified or too large.
+    """
     events = _rows(bundle, HISTORY, Event, MAX_HISTORY_BYTES)
     if not events or not isinstance(end := events[-1], End):
         raise UnusableHistoryError(f"{HISTORY} ends before the client finished")

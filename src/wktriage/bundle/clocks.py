@@ -1,4 +1,7 @@
-"""clocks.json: the offsets of the hosts' clocks from the controller's, before and after a run."""
+"""Builds clocks.json, which records each host's clock offset before and after a run.
+
+The offsets are relative to the controller, the machine that runs wktriage.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +53,10 @@ class Clocks(TypedDict):
 
 
 def document(folder: Path) -> Clocks | None:
-    """Build clocks.json from the readings in ``folder``; None when there are none."""
+    """Build the content of clocks.json from the hosts' clock readings in ``folder``.
+
+    Returns None if the folder contains no readings.
+    """
     hosts: list[HostClock] = []
     for file in sorted(folder.glob(f"*{SUFFIX}")):
         readings = read_object(file) or {}
@@ -68,16 +74,20 @@ def document(folder: Path) -> Clocks | None:
 
 
 def correction(reading: ClockReading | None) -> float:
-    """Return the seconds to subtract from a host's times, or 0 if within the uncertainty."""
+    """Return the clock offset to subtract from a host's timestamps, in seconds.
+
+    Returns 0 if there is no reading, or if the offset is within the measurement uncertainty.
+    """
     if reading is None or abs(reading["offset_s"]) <= reading["uncertainty_s"]:
         return 0.0
     return float(reading["offset_s"])
 
 
 def step(before: ClockReading | None, after: ClockReading | None) -> float | None:
-    """Return by how many seconds a clock was adjusted between two readings; None when unknown.
+    """Return the number of seconds by which a host's clock jumped between two readings.
 
-    It is 0 if uncertainty and drift explain the change.
+    Returns 0 if the change is small enough to be normal drift or measurement error. Returns None if
+    either reading is missing or invalid.
     """
     if before is None or after is None:
         return None
@@ -90,7 +100,10 @@ def step(before: ClockReading | None, after: ClockReading | None) -> float | Non
 
 
 def moved(clocks: Clocks) -> str | None:
-    """Return a sentence about clocks that were adjusted during the run, or None."""
+    """Return a warning that lists the hosts whose clocks jumped during the run.
+
+    Returns None if no jump was detected.
+    """
     texts = [
         f"the clock of {host['host']} was set {abs(host['step_s']):.3f} s "
         f"{'forward' if host['step_s'] > 0 else 'back'}"

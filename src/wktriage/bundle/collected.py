@@ -1,7 +1,8 @@
-"""The types of the files that a collector writes, from which ``schemas/`` is generated.
+"""Defines the formats of the files that the evidence collector writes.
 
-``wkcollect`` can't import these types, so its files are validated when the bundle is assembled. A
-value of None means that the value is unknown.
+The JSON schemas of these files are generated from the types in this module. The collector
+(``wkcollect``) cannot import the types, so its files are validated later, when the bundle is
+assembled. None always stands for an unknown value.
 """
 
 from collections.abc import Mapping
@@ -310,7 +311,11 @@ ROWS: Mapping[str, Any] = {
 
 
 def check_rows(path: Path) -> str | None:
-    """Validate a sample of the rows of a file in ``ROWS``. Return the first problem, or None."""
+    """Return the first schema error found in a JSON-lines evidence file, or None.
+
+    The file name determines the schema. To save time, only an evenly spaced sample of the rows is
+    validated in a large file.
+    """
     with path.open("rb") as handle:
         total = sum(1 for _ in handle)
     step = max(1, total // ROWS_CHECKED)

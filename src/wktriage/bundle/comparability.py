@@ -18,7 +18,10 @@ CODE = frozenset({"image", "git_revision", "git_diff_sha256", "binaries"})
 
 
 class CodeVersion(msgspec.Struct, frozen=True):
-    """The image digest and commit of a run. ``edited`` means uncommitted changes to Go files."""
+    """The image digest and git commit of the server that was used in a run.
+
+    ``edited`` is true if the checkout had uncommitted changes to Go files.
+    """
 
     digest: Annotated[str, msgspec.Meta(max_length=100)] | None = None
     commit: Annotated[str, msgspec.Meta(pattern=r"^[0-9a-f]{40}\Z")] | None = None
@@ -59,10 +62,13 @@ def _has_valid_sections(document: Mapping[str, Any]) -> bool:
 
 
 def measured_mode(document: Mapping[str, Any]) -> str | None:
-    """Return the mode of a run: "clean", "accumulated", "attached", or None if unknown.
+    """Read from a run's fingerprint whether the cluster started with existing data.
 
-    The data size measured at the start takes precedence over the requested mode. "attached" means
-    that the cluster was already running.
+    Returns "clean" for empty data directories, "accumulated" for existing data, and "attached" for
+    a cluster that was already running. Returns None if the mode is unknown.
+
+    If the data size was measured at the start of the run, the size determines the result.
+    Otherwise, the mode in the fingerprint's ``inputs`` is returned.
     """
     total = (document.get("observed") or {}).get("data_bytes_at_start")
     if isinstance(total, int) and not isinstance(total, bool):
@@ -72,7 +78,7 @@ def measured_mode(document: Mapping[str, Any]) -> str | None:
 
 
 def at(inputs: Mapping[str, Any], path: str) -> Any:
-    """Return the value at a dotted path, or None."""
+    """Look up a path such as "workload.rate" in nested mappings. Return None if it is missing."""
     value: Any = inputs
     for part in path.split("."):
         value = value.get(part) if isinstance(value, Mapping) else None
@@ -121,9 +127,10 @@ def incompatibilities(one: Mapping[str, Any], other: Mapping[str, Any]) -> dict[
 
 
 def refusals(one: Bundle, other: Bundle) -> list[str]:
-    """Return why the numbers of two runs can't be compared, each with the remedy.
+    """List the reasons why the results of two runs cannot be compared.
 
-    Raises UsageError if one has no fingerprint.
+    Each reason is a message that also says how to fix the problem. The list is empty if the runs
+    are comparable. Raises UsageError if either run has no usable fingerprint.json.
     """
     if any(each.is_standalone and each.execution_traces for each in (one, other)):
         both = one.execution_traces and other.execution_traces
@@ -147,7 +154,7 @@ def refusals(one: Bundle, other: Bundle) -> list[str]:
 
 
 def is_lighter(one: Bundle, other: Bundle) -> bool:
-    """Return whether ``one`` differs from ``other`` only by having a lower message rate."""
+    """Return whether the first run has a lower message rate but otherwise matches the second."""
     fingerprints = [each.read_json("fingerprint.json") or {} for each in (one, other)]
     if not all(isinstance(each.get("inputs"), dict) for each in fingerprints):
         return False
@@ -160,11 +167,19 @@ def is_lighter(one: Bundle, other: Bundle) -> bool:
 def differing(
     paths: Collection[str], one: Mapping[str, Any], other: Mapping[str, Any]
 ) -> list[str]:
-    """Reduce the differing fingerprint ``paths`` to the independent variables that changed.
+    """List the independent variables that changed between two runs.
 
-    Image, revision and changed files count as one variable, ``code``. Changing the workload renames
-    the scenario to ``custom``, which does not count as a second variable. Differences that rule out
-    a comparison, such as mode and profiling, are left out because they are reported separately.
+    One change can affect several settings, so related settings are combined. For example,
+    ``["image", "git_revision"]`` becomes ``["code"]``. Likewise, a workload change renames the
+    scenario to "custom", but only the workload change is listed.
+
+    Settings that prevent a comparison, such as the mode, are omitted because
+    :func:`incompatibilities` reports them.
+
+    Args:
+        paths: The dotted paths of all settings that differ.
+        one: The ``inputs`` section of the first run's fingerprint.
+        other: The ``inputs`` section of the second run's fingerprint.
     """
     excluded = {*CODE, "mode", "profiled", "memprofilerate", "quiet_window", "verification"}
     left = [path for path in paths if path.partition(".")[0] not in excluded]

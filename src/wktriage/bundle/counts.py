@@ -1,4 +1,4 @@
-"""Reads counts/nodeN.jsonl: how often each block of the server's code ran on a node."""
+"""Reads Go coverage counts, which record how often each block of server code ran on a node."""
 
 from __future__ import annotations
 
@@ -43,9 +43,10 @@ class FunctionCounts(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class Counts:
-    """The coverage counts of one node.
+    """The Go coverage counts of one node.
 
-    ``rows`` maps the frame of each function's first line to (line number in ``file``, counts).
+    ``rows`` has one entry per function. The key is a frame that identifies the function. The value
+    is a pair of the line number in the counts file and the function's counts.
     """
 
     bundle: Bundle
@@ -53,7 +54,11 @@ class Counts:
     rows: dict[Frame, tuple[int, FunctionCounts]]
 
     def cite(self, function: Frame, first: int) -> Citation | None:
-        """Cite the count of the block that begins at this line; None if it didn't run here."""
+        """Return a citation for the execution count of a code block.
+
+        ``first`` is the source line at which the block starts. Returns None if this node has no
+        count for the block.
+        """
         line, row = self.rows.get(function, (0, None))
         found = [(b.runs, n) for n, b in enumerate(row.blocks if row else ()) if b.first == first]
         if not found:
@@ -64,7 +69,10 @@ class Counts:
 
 
 def read(bundle: Bundle) -> list[Counts] | str:
-    """Return the coverage counts of all nodes, or a message if those of any node are unusable."""
+    """Return a list with the Go coverage counts of each node.
+
+    If any node has missing or unusable counts, an error message is returned instead of the list.
+    """
     return bundle.once("counts", lambda: _read_all_nodes(bundle))
 
 

@@ -68,7 +68,10 @@ def _find(text: Mark, block: bytes, start: int, end: int) -> tuple[int, int] | N
 
 @dataclass
 class EvidenceFiles:
-    """The regular files of a directory, by relative path. Nothing is ever written."""
+    """Provides read-only access to the regular files in an evidence directory.
+
+    The methods identify each file by its path relative to ``root``.
+    """
 
     root: Path
     budget: Budget = field(default_factory=Budget, repr=False)
@@ -88,44 +91,51 @@ class EvidenceFiles:
         self.keep_only(sorted(rel for rel, size in walked[:FILES_CAP] if size <= SIZE_CAP))
 
     def keep_only(self, files: Iterable[str]) -> None:
-        """Ignore all other files from now on."""
+        """Restrict access to the given files. All other files are then treated as missing."""
         self.files = tuple(files)
         self._file_set = frozenset(self.files)
 
     def once(self, what: str, read: Callable[[], T]) -> T:
-        """Call ``read`` once, and cache its result under the key ``what``."""
+        """Return a cached value, and call ``read()`` to compute the value on first use.
+
+        The ``what`` argument is the cache key.
+        """
         if what not in self._read:
             self._read[what] = read()
         value: T = self._read[what]
         return value
 
     def problem(self, text: str) -> None:
-        """Note a problem with a file, once."""
+        """Add a message to ``self.problems``, unless the message is already listed."""
         if text not in self.problems:
             self.problems.append(text)
 
     def exists(self, rel: str) -> bool:
-        """Return whether the directory has that regular file."""
+        """Return whether the evidence includes a regular file at the relative path ``rel``."""
         return rel in self._file_set
 
     def size(self, rel: str) -> int:
-        """Return the size in bytes, 0 for a missing file."""
+        """Return the size of a file in bytes, or 0 if the file is missing."""
         try:
             return (self.root / rel).stat().st_size if self.exists(rel) else 0
         except OSError:
             return 0
 
     def error(self, rel: str) -> str | None:
-        """Return the first line of ``<rel>.err``, which says why a file is missing, or None."""
+        """Return the recorded reason why a file could not be collected.
+
+        The reason is the first line of ``<rel>.err``. Returns None if there is no such error file.
+        """
         if not self.exists(rel + ".err"):
             return None
         text = self.read_text(rel + ".err", cap=2000) or ""
         return text.splitlines()[0][:EXCERPT_CAP] if text.strip() else "no reason recorded"
 
     def read_bytes(self, rel: str, cap: int = READ_CAP) -> bytes | None:
-        """Return at most ``cap`` bytes, decompressed for .gz; None if missing or unreadable.
+        """Read up to ``cap`` bytes from a file.
 
-        If a .gz file is damaged, the result is the data before the damage.
+        A .gz file is decompressed, and reading stops at the first damaged part. Returns None if the
+        file is missing or unreadable, or if the time budget has run out.
         """
         if not self.exists(rel) or self.budget.out_of_time(rel):
             return None
@@ -135,7 +145,7 @@ class EvidenceFiles:
             return None
 
     def tail(self, rel: str) -> bytes | None:
-        """Return the last LINE_CAP bytes of a file; None if it is missing or unreadable."""
+        """Return the last 64 KiB of a file, or None if the file is missing or unreadable."""
         if not self.exists(rel):
             return None
         try:
@@ -146,7 +156,7 @@ class EvidenceFiles:
             return None
 
     def sha256(self, rel: str) -> str:
-        """Return the hex digest of a file; "" if it is missing or unreadable."""
+        """Return a file's SHA-256 hash in hex, or an empty string if the file cannot be read."""
         if not self.exists(rel):
             return ""
         try:
@@ -158,32 +168,39 @@ class EvidenceFiles:
             return ""
 
     def read_text(self, rel: str, cap: int = READ_CAP) -> str | None:
-        """Return a file as text, with invalid UTF-8 replaced; None if missing or unreadable."""
+        """Read a file as UTF-8 text, replacing any invalid bytes.
+
+        Returns None if the file is missing or unreadable.
+        """
         data = self.read_bytes(rel, cap)
         return None if data is None else data.decode("utf-8", errors="replace")
 
     def read_json(self, rel: str) -> dict[str, Any] | None:
-        """Return a file's JSON object; None if it is missing, too large or invalid."""
+        """Return the JSON object in a file, or None if the file is missing, too big or invalid."""
         data = self.read_bytes(rel, json_files.CAP)
         if data is None or not self.budget.keep(rel, OBJECT_FACTOR * len(data)):
             return None
         return json_files.parse_object(data)
 
     def lines(self, rel: str) -> Iterator[tuple[int, bytes]]:
-        """Yield (1-based line number, line without newline, truncated to LINE_CAP bytes).
+        """Yield a (line number, line) pair for each line of a file, starting at line 1.
 
-        Stops early at a read error, or when the budget is used up. Known secrets are hidden here,
-        because they would not be recognized after a reader has cut or normalized the line.
+        Line endings are removed, and long lines are truncated to ``LINE_CAP`` bytes. Known secrets
+        are redacted immediately, because they might be unrecognizable after parsing. Iteration
+        stops early if a read fails or the time budget runs out.
         """
         return self.grep(rel, wants_next=lambda: True)
 
     def grep(
         self, rel: str, *texts: Mark, wants_next: Callable[[], bool] = bool
     ) -> Iterator[tuple[int, bytes]]:
-        """Yield the lines with one of the texts, like :meth:`lines`, but much faster.
+        """Yield (line number, line) for each line that contains any of the given search terms.
 
-        Large logs have few such lines, so whole blocks are searched first. While ``wants_next``
-        returns true, no line is left out.
+        A search term is a byte string or a compiled pattern. This method is much faster than
+        filtering the output of :meth:`lines`.
+
+        As long as the optional ``wants_next`` callback returns True, lines are yielded even if they
+        do not match. Use the callback to read the stack trace after a panic line, for example.
         """
         if not self.exists(rel):
             return
@@ -207,9 +224,10 @@ class EvidenceFiles:
                 number += block.count(b"\n", start)
 
     def shown(self, text: str) -> str:
-        """Return text from these files with secrets redacted.
+        """Redact the secrets in a piece of evidence text, so that the text is safe to display.
 
-        Bundles written by wktriage are already redacted, but those from other sources may not be.
+        wktriage redacts its own bundles when it writes them, but evidence from other sources can
+        still contain secrets.
         """
         return redaction.redact_text(text, self._redactor)
 

@@ -1,9 +1,11 @@
-"""fingerprint.json: the inputs and conditions of a run, to compare runs.
+"""Builds and compares fingerprints, which record the settings and conditions of a run.
 
-Two runs are comparable if their ``inputs`` (the user's choices) are equal. The two sides of an
-experiment differ in exactly one input. ``derived`` follows from the inputs. ``observed`` describes
-the hosts, where small differences are allowed. ``scenario`` is a copy of the scenario, so that the
-same success criteria apply wherever the bundle is analyzed.
+A fingerprint is stored in fingerprint.json and has four sections:
+
+- ``inputs`` contains the settings that the user chose. An experiment changes exactly one input.
+- ``derived`` contains values that result from the inputs, such as the hashes of the binaries.
+- ``observed`` describes the hosts. Small differences in this section do not prevent a comparison.
+- ``scenario`` is a copy of the scenario, so that every machine applies the same success criteria.
 """
 
 from __future__ import annotations
@@ -112,11 +114,19 @@ def build(
     host_facts: Mapping[str, Mapping[str, Any]],
     recorded: Mapping[str, Any] | None = None,
 ) -> Fingerprint:
-    """Return the fingerprint of a run. Raises TriageError if it is invalid.
+    """Create the content of fingerprint.json, which records a run's settings and conditions.
 
-    ``run`` is run.json, ``host_facts`` are the facts from each host's collector (the lead first).
-    ``recorded`` is the fingerprint of a replayed incident; its observed values are kept, because
-    the evidence comes from that run.
+    Args:
+        run: The content of run.json.
+        topology: The cluster that was used for the run.
+        bundle_dir: The directory with the collected evidence.
+        host_facts: The hardware and kernel details of each host. The simulator's host must be the
+            first entry.
+        recorded: For a replay, the fingerprint of the original run. The observed conditions are
+            copied from this fingerprint, because the original run produced the evidence.
+
+    Raises:
+        TriageError: The new fingerprint does not match its schema.
     """
     files = EvidenceFiles(bundle_dir)
     facts: Mapping[str, Any] = next(iter(host_facts.values()), {})
@@ -155,9 +165,10 @@ def build(
 
 
 def inputs_of(run: RunRecord, driver: str, hosts: Iterable[str]) -> dict[str, Any]:
-    """Return the ``inputs`` of a run's fingerprint. It can be called before the run starts.
+    """Return the ``inputs`` section of a fingerprint, which lists the settings of a run.
 
-    ``hosts`` is used only if the stack has not reported its hosts.
+    You can call this function before the run starts. The ``hosts`` argument is a fallback that is
+    used while ``run.hosts`` is still empty.
     """
     workload = run.workload
     load = {name: value for name, value in (run.load or {}).items() if value is not None}
@@ -191,9 +202,10 @@ def _requested_profiling(run: RunRecord) -> str | None:
 
 
 def profiled(value: object) -> str | None:
-    """Normalise the input ``profiled`` to after, during, onset or none; None when it is unknown.
+    """Convert a fingerprint's ``profiled`` value to "after", "during", "onset" or "none".
 
-    Older bundles have a boolean here.
+    The value says when CPU profiles were taken. Older bundles store a boolean, so True becomes
+    "after" and False becomes "none". Returns None if the value is neither a string nor a boolean.
     """
     if isinstance(value, bool):
         return "after" if value else "none"
@@ -209,15 +221,20 @@ def current(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def same_binaries(one: Mapping[str, Any], other: Mapping[str, Any]) -> bool | None:
-    """Return whether both runs used the same binaries; None when unknown for one of them."""
+    """Return whether two run fingerprints list the same binary hashes.
+
+    Returns None if either fingerprint has no binary hashes.
+    """
     left, right = ((each.get("derived") or {}).get("binaries") for each in (one, other))
     return left == right if left and right else None
 
 
 def compare(one: Mapping[str, Any], other: Mapping[str, Any]) -> list[str]:
-    """Return the inputs in which two fingerprints differ, as dotted paths, sorted.
+    """List the settings that differ between the fingerprints of two runs.
 
-    An input that is unknown (None) on both sides counts as different.
+    The result is a sorted list of dotted paths, such as ``["image", "workload.rate"]``. A setting
+    that is unknown (None) in both runs is also listed, because the real values could differ. The
+    exception is ``connect_rate``, where None stands for the simulator's default.
     """
     left, right = (dict(_leaves(current(each)["inputs"])) for each in (one, other))
     # None means here that the simulator's own setting was kept.

@@ -40,10 +40,11 @@ _EVIDENCE_DIR = "evidence"
 
 @dataclass
 class HostEvidence:
-    """The evidence of one host: its directory, and its collector's report.
+    """The unpacked evidence from one host.
 
-    ``report`` is the collector's collectors.json and ``state`` its state.json, each empty when it
-    is missing or invalid. ``problem`` says what is missing or was refused, if anything.
+    ``report`` is the content of collectors.json, and ``state`` is the content of state.json. A
+    missing or invalid file gives an empty dictionary. If the evidence is incomplete, ``problem``
+    explains why.
     """
 
     host: str
@@ -61,17 +62,23 @@ class HostEvidence:
 
     @property
     def evidence(self) -> Path:
-        """The directory with the host's files in the bundle layout. It may not exist."""
+        """The path of the host's evidence directory. The directory is not guaranteed to exist."""
         return self.root / _EVIDENCE_DIR
 
 
 def fell_silent(last_heard: float) -> str:
-    """Return the ``problem`` of a host that last answered at a time, in epoch seconds."""
+    """Return the error message for a host that stopped responding.
+
+    ``last_heard`` is the time of the host's last response, in epoch seconds.
+    """
     return f"it has not answered since {iso(last_heard)}"
 
 
 def known_problem(host: str, folder: Path | None) -> str | None:
-    """Return the problem that the controller noted for a host, or None."""
+    """Return the recorded reason why a host delivered no evidence, or None if there is none.
+
+    The reason is read from the file ``<folder>/<host>.problem``.
+    """
     data = None if folder is None else private_files.read(folder / f"{host}{PROBLEM}", 1 << 16)
     return " ".join((data or b"").decode("utf-8", "replace").split())[:PROBLEM_CHARS] or None
 
@@ -79,11 +86,17 @@ def known_problem(host: str, folder: Path | None) -> str | None:
 def read(
     host: str, archive: Path | None, root: Path, why: str | None = None, *, lead: bool = False
 ) -> HostEvidence:
-    """Unpack a host's archive, or move a directory of imported files, into ``root``.
+    """Unpack one host's evidence into a new directory.
 
-    ``why`` is the reason for a missing archive, if known. A missing or damaged archive raises no
-    error, but is described in the result's ``problem``. ``lead`` says whether the host watched the
-    simulator, and is used only if the collector's files do not record that.
+    A missing or damaged archive does not raise an exception. It is reported in the ``problem``
+    attribute of the result.
+
+    Args:
+        host: The name of the host.
+        archive: The host's archive. A directory of imported files is also accepted, and is moved.
+        root: The directory to create.
+        why: The reason to report if the archive is missing.
+        lead: Whether this host monitored the simulator. A value in the archive takes precedence.
     """
     root.mkdir(parents=True)
     evidence = HostEvidence(host, root)
@@ -124,9 +137,11 @@ def _report_of_import(folder: Path) -> dict[str, Any]:
 
 
 def collector_rows(host: HostEvidence, broken: Mapping[str, str]) -> list[dict[str, Any]]:
-    """Return the manifest's rows for a host's collectors, with the names of their files.
+    """Return one host's entries for the ``collectors`` list of the bundle manifest.
 
-    ``broken`` maps each JSON-lines file with invalid rows to the first error.
+    Each entry gives the status and the file names for one kind of evidence. ``broken`` maps the
+    names of invalid files to error messages. An entry that includes an invalid file gets the status
+    "partial".
     """
     entries = host.report.get("collectors") or []
     if not entries:
@@ -161,10 +176,11 @@ def _problem(name: PurePosixPath) -> str | None:
 
 
 def merge(hosts: Sequence[HostEvidence], stage: Path) -> None:
-    """Move every host's evidence into the directory ``stage``.
+    """Combine the evidence of all hosts in the directory ``stage``.
 
-    The host that watched the simulator comes first in ``hosts``: if several have the same file, its
-    file is kept.
+    Sample files such as host.jsonl are merged in chronological order. All other files are moved. If
+    several hosts have a file with the same name, the first host's file is kept, so list the
+    simulator's host first.
     """
     for name in layout.ROWS:
         sources = [path for h in hosts if (path := h.evidence / name).is_file()]
@@ -179,10 +195,11 @@ def merge(hosts: Sequence[HostEvidence], stage: Path) -> None:
 
 
 def merged_window(stage: Path, hosts: Sequence[HostEvidence], why: str | None) -> collected.Window:
-    """Return the run's window.json, with the collectors of all hosts.
+    """Read window.json from ``stage``, and add the collector statistics of the other hosts.
 
-    If it is missing or invalid, return an invalid window with the reason ``why``. Raises
-    TriageError.
+    If the file is missing or damaged, the result is a placeholder that is marked as invalid.
+    ``why`` is the reason to record in that placeholder. Raises TriageError if the result does not
+    match its schema.
     """
     lead = next((h for h in hosts if h.lead), None)
     document = read_object(stage / WINDOW) if lead else None
@@ -203,7 +220,11 @@ def window_document(
     start: str | None = None,
     end: str | None = None,
 ) -> dict[str, Any]:
-    """Return the window.json of a run without a collector; without a start it is invalid."""
+    """Create the content of window.json when no collector recorded the measurement window.
+
+    ``start`` and ``end`` are ISO 8601 timestamps. If ``start`` is None, the window is marked as
+    invalid.
+    """
     return {
         **Window(Clock(), seconds=0.0, interval=0.0).document({}),
         "collector": [],

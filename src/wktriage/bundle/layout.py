@@ -1,4 +1,4 @@
-"""The layout of a bundle: names of its files, and which of them are evidence."""
+"""Defines the file and directory names that are used in a bundle."""
 
 from __future__ import annotations
 
@@ -55,5 +55,5 @@ _EVIDENCE = re.compile(
 
 
 def is_evidence(name: str) -> bool:
-    """Return whether a collector may deliver a file with this path (relative to the bundle)."""
+    """Return whether a relative path is an allowed name for an evidence file in a bundle."""
     return _EVIDENCE.fullmatch(name) is not None

@@ -1,7 +1,7 @@
-"""Groups the lines of standalone logs into distinct messages, and orders them for a short list.
+"""Groups similar lines of standalone log files into messages, and sorts the messages for display.
 
-Nothing here decides which message is the cause. The list begins with the most severe message, the
-most frequent one and the last one, because any of them can be what the reader is looking for.
+The list starts with the most severe message, the most frequent message and the last message. This
+module does not decide which message caused the problem.
 """
 
 from __future__ import annotations
@@ -51,12 +51,18 @@ _QUOTABLE = re.compile(r"(?!.*[\w+/=-]{20}).{1,60}")
 
 @dataclass(eq=False)
 class Message:
-    """Log lines of one level that differ only in their values, or that report the same error.
+    """A group of log lines that have the same level and report the same message or error.
 
-    ``entry`` and ``excerpt`` hold the first occurrence, redacted, which is at ``line`` of ``file``.
-    ``shared`` has the fields that are equal in all occurrences (see :func:`quotable_fields`).
-    ``first`` and ``last`` are timestamps as written in the log. ``latest`` is the position of the
-    last occurrence among all log entries.
+    Attributes:
+        entry: The first line of the group, parsed and redacted.
+        excerpt: The shortened and redacted text of the first line.
+        file: The file that contains the first line.
+        line: The number of the first line in that file.
+        shared: The fields that have the same value in every line. See :func:`quotable_fields`.
+        count: The number of lines in the group.
+        first: The earliest timestamp, in the log's own time zone.
+        last: The latest timestamp, in the log's own time zone.
+        latest: The position of the group's last line among all log entries.
     """
 
     entry: Entry
@@ -70,7 +76,11 @@ class Message:
     latest: int = 0
 
     def add(self, entry: Entry, position: int) -> None:
-        """Count an occurrence, and remove the fields that it does not have from ``shared``."""
+        """Add a log line to this group, and update the count and the timestamps.
+
+        A field is removed from ``self.shared`` if the new line lacks the field or has a different
+        value. ``position`` is the index of the line among all log entries.
+        """
         self.count, self.latest = self.count + 1, position
         if time := entry.stamp[:19].decode(errors="replace"):
             self.first, self.last = min(self.first or time, time), max(self.last, time)
@@ -86,27 +96,37 @@ class Message:
 
     @property
     def is_fatal(self) -> bool:
-        """Whether loggers end the process after a line of its level."""
+        """Whether the log level is PANIC or FATAL, which normally ends the process."""
         return self.entry.level in ("PANIC", "FATAL")
 
     @cached_property
     def remedy(self) -> str:
-        """The key of the advice for a known or fatal error, or "" for any other message."""
+        """The name of the advice to show for this message, such as "disk_space".
+
+        An unrecognized fatal error gets the name "gave_up". The name is empty if there is no
+        advice.
+        """
         known = log_entries.remedy(self.entry.words) if self.is_problem else ""
         return known or ("gave_up" if self.is_fatal else "")
 
     @cached_property
     def only_first(self) -> list[str]:
-        """The first occurrence's fields that name a part of the cluster and are not shared."""
+        """The fields, such as "slot=3", that say where this message first occurred in the cluster.
+
+        Fields that have the same value in every occurrence are omitted, because they are already
+        listed in ``self.shared``.
+        """
         fields = quotable_fields(self.entry).values()
         own = (field for field in fields if field not in self.shared.values())
         return [field for field in own if _CLUSTER_PART_FIELD.search(field.partition("=")[0])]
 
     @cached_property
     def severity(self) -> tuple[int, ...]:
-        """The sort key for severity, which is all zeros for an ordinary message.
+        """A sort key that is higher for more severe messages.
 
-        Below the level WARN, messages are ranked by how much their text looks like an error.
+        Fatal messages rank highest, followed by operating system errors, other errors and warnings.
+        The remaining messages are ranked by how much their text looks like an error. The key of an
+        ordinary message contains only zeros.
         """
         words, rank = self.entry.words, _RANKS.get(self.entry.level, 0)
         signs = len(_WRAPPING.findall(words)[:2]) + log_entries.reads_like_an_error(words)
@@ -116,9 +136,10 @@ class Message:
 
 
 def quotable_fields(entry: Entry) -> dict[bytes, str]:
-    """Return the fields that are safe to quote, as a map from their raw text to "name=value".
+    """Select the fields of a log entry that are safe to show in a report.
 
-    Fields that name a part of the cluster, such as a node or a slot, come first.
+    The result maps the raw text of each field to its display form, for example ``{b'"slot": 3':
+    "slot=3"}``. Fields that identify a part of the cluster, such as a node or a slot, come first.
     """
     words, parts, others = entry.message + entry.error, {}, {}
     for name, value, written in log_entries.fields(entry.fields):
@@ -132,7 +153,10 @@ def quotable_fields(entry: Entry) -> dict[bytes, str]:
 
 
 def distinct(bundle: Bundle) -> list[Message]:
-    """Return the distinct messages of standalone logs in display order, excluding crashes."""
+    """Group similar lines of a bundle's standalone logs, and return one message per group.
+
+    The messages are sorted for display, starting with the most severe. Crashes are not included.
+    """
     return bundle.once("log messages", lambda: _ordered(_grouped(bundle)))
 
 
@@ -201,9 +225,8 @@ def _entries(bundle: Bundle) -> Iterator[tuple[str, int, bytes, Entry]]:
                 here.add(hash(text))
             if wrapped_at and not entry.stamp:
                 entry = entry._replace(stamp=wrapped_at.replace(b"T", b" "))
-            # Stack lines are only tracked up to MAX_PARSED_LINES.
-            # After that, a line without a level may be
-            # part of a stack.
+            # Stack lines are only tracked up to MAX_PARSED_LINES. After that, a line without a
+            # level could be part of a stack.
             announced = entry.level in SEVERE or (entry.level == GUESSED and b"(0x" not in text)
             if announced or (number <= traces.MAX_PARSED_LINES and (entry.level or entry.stamp)):
                 yield file, number, line, entry

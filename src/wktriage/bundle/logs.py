@@ -1,4 +1,4 @@
-"""Node logs, reduced to message templates and errors."""
+"""Groups similar lines in the nodes' logs, and counts how often each message or error occurs."""
 
 from __future__ import annotations
 
@@ -54,7 +54,10 @@ _STDERR_TEXTS = tuple(dict.fromkeys(marks[0] for _, *marks in _PLAIN_KEYS))
 
 @dataclass
 class Template:
-    """One message template in a node's logs: its count and first occurrence."""
+    """A group of similar log lines, with the number of lines and the first occurrence.
+
+    The attributes with "window" in their names cover only the measurement window.
+    """
 
     key: str
     level: str
@@ -71,11 +74,14 @@ class Template:
 
 @dataclass
 class NodeLogs:
-    """The message templates in a node's logs.
+    """The log messages of one node, grouped in three ways.
 
-    ``templates`` is indexed by template key. ``targets`` counts the messages about another node,
-    indexed by its WuKongIM node id. The key of ``errors`` is the call site and the error text,
-    separated by a tab.
+    Attributes:
+        files: The log files that were read.
+        templates: The messages grouped by event name or message text, ignoring numbers.
+        targets: The messages about other nodes, grouped by the other node's id.
+        errors: The errors grouped by call site and error text. A tab separates the two parts of
+            each key.
     """
 
     files: list[str] = field(default_factory=list)
@@ -84,13 +90,19 @@ class NodeLogs:
     errors: dict[str, Template] = field(default_factory=dict)
 
     def matching(self, *needles: str) -> list[Template]:
-        """Return the templates whose key contains one of the texts, most frequent first."""
+        """Return the message templates whose key contains any of the given substrings.
+
+        The template that occurred most often in the measurement window comes first.
+        """
         holding = [t for t in self.templates.values() if any(n in t.key for n in needles)]
         return sorted(holding, key=lambda t: (-t.in_window, -t.count, t.key))
 
 
 def starts(bundle: EvidenceFiles, node: str) -> list[tuple[float, str, int]]:
-    """Return (time, file, line) of the node's start-up messages; log times are taken as UTC."""
+    """Return a (time, file, line number) tuple for each startup message in a node's logs.
+
+    Times are in epoch seconds. The log timestamps are assumed to be in UTC.
+    """
     by_time: dict[float, tuple[float, str, int]] = {}
     for kind in ("app", "compose"):
         rel = f"logs/{kind}/{node}.log"
@@ -103,14 +115,17 @@ def starts(bundle: EvidenceFiles, node: str) -> list[tuple[float, str, int]]:
 def scan(
     bundle: Bundle, node: str, window: tuple[float, float] | None, utc_offset: float = 0.0
 ) -> NodeLogs:
-    """Count the messages in the logs of one node (or of wk-sim).
+    """Group and count the important log messages of a node or the simulator.
 
-    ``utc_offset`` is how many seconds the node's local time is ahead of UTC: log times are local
-    and have no zone.
+    Warnings, errors, panics, startup messages, Raft messages and canceled appends are counted.
 
-    Messages of level WARN and above come from the warn and error logs, or from the app or compose
-    log if these are missing. Start-ups, Raft messages, panics and cancelled appends come from the
-    app and compose logs.
+    Args:
+        bundle: The bundle that contains the logs.
+        node: The name of the node, or "wk-sim" for the simulator.
+        window: The measurement window in epoch seconds. Messages in the window get a separate
+            count.
+        utc_offset: The node's time zone offset in seconds, such as 28800 for UTC+8. The offset is
+            needed because log timestamps are in local time.
     """
     logs = NodeLogs()
     severe = [f for k in ("warn", "error") if bundle.exists(f := f"logs/{k}/{node}.log")]
@@ -170,7 +185,10 @@ def _records(
 
 
 def excerpt_of(line: str) -> str:
-    """Shorten a line to its message and its error, which loggers put after many other fields."""
+    """Shorten a long log line while keeping its message and its error field.
+
+    Simple truncation would often lose the error, because loggers write it after many other fields.
+    """
     if len(line) <= EXCERPT_CAP:
         return line
     data = line.encode(errors="replace")
@@ -227,7 +245,11 @@ def _classify(line: bytes) -> _Record:
 
 
 def error_of(entry: Entry) -> str:
-    """Return the key of an entry's error; without such a field, its message is the error."""
+    """Return a key for grouping log entries that report the same error.
+
+    The key consists of the call site, a tab and the error text, in which ids are replaced by "N".
+    If the entry has no error field, its message is used as the error text.
+    """
     if entry.error:
         return _error_key(entry.site, entry.error.translate(_ZEROS), wrapped=True)
     return _error_key(entry.site, entry.message[:200].translate(_ZEROS), wrapped=False)
@@ -241,11 +263,13 @@ def _error_key(site: bytes, error: bytes, *, wrapped: bool) -> str:
 
 
 def innermost_error(error: bytes) -> bytes:
-    """Return the innermost of a chain of wrapped errors, with N for each word that has a digit.
+    """Extract the root cause from the text of a wrapped Go error.
 
-    Go prepends context when it wraps an error, and the innermost error often starts with its
-    package name ("pkg: text"). A recovered runtime panic does not say where it happened, so the
-    context added by the last package is kept.
+    Words that contain digits are replaced by "N", so that similar errors become equal. For example,
+    "send to node 2: raft: slot 7 not found" becomes "raft: slot N not found".
+
+    A Go runtime error keeps some of its wrapping text, because the error alone does not say where
+    it happened.
     """
     words = (
         b"N" + b":" * w.endswith(b":") if _NUMBER.search(w) else w

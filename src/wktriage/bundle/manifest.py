@@ -1,4 +1,4 @@
-"""manifest.json: the identity of a bundle, the results of its collectors, and all file hashes."""
+"""Builds manifest.json, which lists a bundle's metadata, collector results and file hashes."""
 
 from __future__ import annotations
 
@@ -80,7 +80,11 @@ class Manifest(TypedDict):
 
 
 def sha256(path: Path, stop: Callable[[], bool] = lambda: False) -> str:
-    """Return the hash of a file in hexadecimal, or "" if ``stop`` returns True. Raises OSError."""
+    """Return the SHA-256 hash of a file as a hexadecimal string.
+
+    The ``stop`` callback is called after each MiB. If it returns True, hashing is canceled and the
+    result is an empty string. Raises OSError if the file cannot be read.
+    """
     digest = hashlib.sha256()
     with private_files.opened(path) as handle:
         while block := handle.read(_BLOCK):
@@ -93,11 +97,16 @@ def sha256(path: Path, stop: Callable[[], bool] = lambda: False) -> str:
 def build(
     root: Path, identity: Mapping[str, Any], collectors: Sequence[Mapping[str, Any]]
 ) -> Manifest:
-    """Return the manifest of the files under ``root``.
+    """Hash the evidence files of a bundle, and return the content of its manifest.json.
 
-    ``identity`` has bundle_id, created, scenario, mode, driver, purpose, replay_of, complete and
-    interrupted; ``collectors`` have name, host, status, duration_s, error and ``files`` (paths, of
-    which the manifest gets number and size). Raises TriageError if it is invalid.
+    Args:
+        root: The directory that contains the evidence.
+        identity: The metadata fields of :class:`Manifest`, such as ``bundle_id`` and ``scenario``.
+        collectors: The result of each collector, with the keys name, host, status, duration_s,
+            error and files. The files entry is a list of paths.
+
+    Raises:
+        TriageError: The new manifest does not match its schema.
     """
     files = _entries(root)
     sizes = {f["path"]: f["bytes"] for f in files}
@@ -118,7 +127,10 @@ def build(
 
 
 def reseal(root: Path) -> None:
-    """Update the manifest of a bundle to its current files; do nothing without a manifest."""
+    """Update the file list and the hashes in a bundle's manifest after files have changed.
+
+    Does nothing if the bundle has no readable manifest.
+    """
     document = read_object(root / MANIFEST)
     if document is None:
         return

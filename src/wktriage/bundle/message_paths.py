@@ -1,4 +1,4 @@
-"""Reads the execution traces of a bundle, and adds up the critical paths of their messages."""
+"""Analyzes a bundle's Go execution traces to find out where messages spend their time."""
 
 from __future__ import annotations
 
@@ -25,14 +25,21 @@ number of traces."""
 
 
 class Traced(msgspec.Struct, frozen=True):
-    """The results of the critical path analysis of a bundle's execution traces.
+    """The results of the critical path analysis of a bundle's Go execution traces.
 
-    ``files`` maps each node to the trace that was read. For each other node, ``unread`` has the
-    reason as the end of a sentence, such as "is missing". ``rate`` is in sends per second.
-    ``one_clock`` is true if all traces are from one host or could be aligned. After an alignment, a
-    one-way network time can be wrong by ``clock_uncertainty`` seconds. ``recognized`` is false if
-    the traces show traffic, but not the functions that mark a send. ``round_trip`` is a lower bound
-    for the slowest link between two nodes, in seconds.
+    Attributes:
+        files: The path of each node's trace, if the trace could be read.
+        unread: The problem with each remaining node's trace, such as "is missing".
+        costs: The latency breakdown for each kind of message path.
+        rate: The number of sends per second.
+        one_clock: True if all traces come from one host, or if their clocks could be aligned.
+        simultaneous: True if the traces that share a clock overlap in time.
+        clock_uncertainty: The possible error of a one-way network time after the clocks were
+            aligned, in seconds.
+        recognized: False if the traces show traffic but none of the known send functions.
+        defers_sends: True if the gateway passes sends to a worker that acknowledges them later.
+        round_trip: A lower bound for the round-trip time of the slowest link between two nodes, in
+            seconds.
     """
 
     files: Annotated[dict[str, str], Meta(max_length=NODES_CAP)]
@@ -47,7 +54,7 @@ class Traced(msgspec.Struct, frozen=True):
     round_trip: Annotated[float, Meta(ge=0, le=1e12)] | None = None
 
     def without_stacks(self) -> Traced:
-        """Return the part that a later run needs to compare itself with this one."""
+        """Return a copy without the call stacks, which comparisons with later runs do not need."""
         return replace(self, costs={name: replace(c, stacks=[]) for name, c in self.costs.items()})
 
 

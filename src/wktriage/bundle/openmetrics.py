@@ -21,9 +21,11 @@ _TIME = re.compile(r"/(\d{10,16})\.prom(?:\.gz)?(\.err)?$")
 
 
 def texts(bundle: Bundle) -> Iterator[str]:
-    """Yield the text in pieces; the samples of each series are ordered by time.
+    """Export a bundle's metrics in the OpenMetrics format, and yield the text in chunks.
 
-    Numbers in JSON-lines files become ``wktriage_<file>_<field>``; lists are left out.
+    The samples of each series are in chronological order. Numeric fields of the JSON-lines files
+    are also exported, unless they are inside a list. For example, the ``load1`` field of host.jsonl
+    becomes the metric ``wktriage_host_load1``.
     """
     for node in bundle.nodes:
         for time, file, failed in _scrapes(bundle, node):

@@ -1,4 +1,7 @@
-"""Infers what a bundle in WuKongIM's plain layout lacks: nodes, workload and window."""
+"""Infers the nodes, workload and measurement window of a bundle that does not record them.
+
+WuKongIM's own collection script writes such bundles. They are called plain bundles.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,10 @@ _ENV_CAP = 64 * 1024
 
 
 def nodes(evidence: EvidenceFiles) -> tuple[str, ...]:
-    """Return the nodes according to the names of files and of containers, ordered by number."""
+    """Infer the node names from the names of the metrics files, log files and containers.
+
+    The names are sorted numerically, so wk-node2 comes before wk-node10.
+    """
     metrics = {f"wk-node{match[1]}" for f in evidence.files if (match := _NODE_FILE.match(f))}
     logs = {match[1] for f in evidence.files if (match := _LOG_FILE.match(f))} - {"wk-sim"}
     containers = re.findall(
@@ -54,11 +60,16 @@ def workload(evidence: EvidenceFiles, variables: Mapping[str, str]) -> dict[str,
 
 
 def window(evidence: EvidenceFiles) -> tuple[tuple[float, float] | None, str]:
-    """Infer the measured window of a bundle without window.json, and say how.
+    """Infer the measurement window from the simulator's status samples.
 
-    It starts at the first sample in state running with counters above 0 (they are published every
-    10 s and start at 0 after warm-up). It ends at the last sample, answered or not, so that it
-    includes the time when a simulator stopped answering.
+    The window starts when the running simulator first reports a traffic counter above zero. If the
+    counters stay at zero, the window starts at the first sample in the "running" state. The window
+    ends at the last status request, even if that request failed, so that it covers a simulator
+    outage.
+
+    Returns:
+        A pair ``(window, explanation)``. The window is ``(start, end)`` in epoch seconds, or None
+            if there are too few samples.
     """
     seen = status_reader.samples(evidence)
     running = [s for s in seen if s.state == "running"]

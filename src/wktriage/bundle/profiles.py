@@ -1,4 +1,4 @@
-"""The profiles and goroutine dumps of a bundle, by node."""
+"""Loads each node's Go profiles and goroutine dumps from a bundle."""
 
 from __future__ import annotations
 
@@ -22,7 +22,11 @@ _SAMPLE = re.compile(r"pprof/series/(node\d+)/(?:before-|after-)?\d+\.pb\.gz\Z")
 
 
 class Source(NamedTuple):
-    """A profile and its source file. The difference of two profiles has two files."""
+    """A profile together with the files that it was read from.
+
+    There is normally one file. A profile that is the difference between two snapshots lists both
+    files.
+    """
 
     profile: Profile
     files: tuple[str, ...]
@@ -42,7 +46,10 @@ class NodeProfiles:
 
     @cached_property
     def delays(self) -> list[Source]:
-        """Standalone mutex and block profiles, in nanoseconds of waiting; the latest is last."""
+        """The mutex and block profiles that the user passed as standalone files, oldest first.
+
+        The sample values are waiting times in nanoseconds.
+        """
         files = (
             file for file in self._bundle.files if file.startswith(f"pprof/{self._key}-delay-")
         )
@@ -50,12 +57,16 @@ class NodeProfiles:
 
     @cached_property
     def idle(self) -> Source | None:
-        """The goroutines before the load began."""
+        """The goroutine profile that was taken before the load started."""
         return self._goroutines(f"pprof/series/{self._key}/idle.pb.gz")
 
     @cached_property
     def dump(self) -> Source | None:
-        """The goroutine dump from the onset of a problem, or else the final or a logged dump."""
+        """The node's most relevant goroutine dump, or None if there is no dump.
+
+        The first choice is the dump that was taken when a problem began. The second choice is the
+        dump from the end of the run. If neither exists, the last dump in the logs is used.
+        """
         for when in ("onset-", ""):
             file = f"pprof/{self._key}-{when}goroutine.txt"
             for profile in dumps.parse(self._bundle.lines(file)).dumps[-1:]:
@@ -74,7 +85,10 @@ class NodeProfiles:
 
     @cached_property
     def samples(self) -> list[Source]:
-        """The goroutine samples under load, or the text dump if there are no samples."""
+        """The goroutine profiles that were taken periodically under load.
+
+        If there are no such profiles, the node's goroutine dump is used as the only sample.
+        """
         before = [file for file in self._sample_files if "/before-" in file]
         after = [file for file in self._sample_files if "/after-" in file]
         inside = [file for file in self._sample_files if Path(file).name[0].isdigit()]
@@ -86,18 +100,25 @@ class NodeProfiles:
 
     @property
     def through_window(self) -> list[Source]:
-        """The goroutine samples in order, from the last before the window to the last in it."""
+        """The goroutine profiles from the measurement window, oldest first.
+
+        The last profile before the window is included as a starting point.
+        """
         before = sum("/before-" in sample.files[0] for sample in self.samples)
         return [s for s in self.samples[max(0, before - 1) :] if "/after-" not in s.files[0]]
 
     @property
     def heaps(self) -> list[Source]:
-        """Live bytes at the start of the window, at its end, and after the CPU profile."""
+        """The heap profiles of in-use bytes, oldest first.
+
+        A run has up to three profiles. They are taken at the start of the measurement window, at
+        its end, and after CPU profiling.
+        """
         return [heap[pprof.LIVE] for heap in self._heaps]
 
     @cached_property
     def object_sizes(self) -> dict[Frames, float]:
-        """The mean bytes of the objects that each stack has allocated since the start."""
+        """A mapping from each call stack to the average size of its allocations, in bytes."""
         sizes, counts = (
             stacks.summed(s for heap in self._heaps[-1:] for s in heap[kind].profile.stacks)
             for kind in (pprof.ALLOCATED, pprof.ALLOCATIONS)
@@ -105,15 +126,22 @@ class NodeProfiles:
         return {frames: sizes.get(frames, 0) / n for frames, n in counts.items() if n > 0}
 
     def allocated(self, kind: str) -> Source | None:
-        """Return the bytes or objects (a sample type of ``pprof``) allocated in the window.
+        """Return a profile of the memory allocations during the measurement window.
 
-        If there is only one heap profile, the result covers the time since the process started, and
-        its duration is 0.
+        Pass ``pprof.ALLOCATED`` to count bytes, or ``pprof.ALLOCATIONS`` to count objects.
+
+        The result is the difference between two heap profiles. If the node has only one heap
+        profile, the result covers the whole lifetime of the process and has a duration of 0.
+        Returns None if the node has no heap profile.
         """
         return self._bundle.once(f"allocated/{self._node}/{kind}", lambda: self._allocated(kind))
 
     def allocated_later(self, kind: str) -> Sequence[Stack]:
-        """Like :meth:`allocated`, for the seconds after the window; empty if that is unknown."""
+        """Return the allocations of each call stack in the seconds after the measurement window.
+
+        Pass ``pprof.ALLOCATED`` to count bytes, or ``pprof.ALLOCATIONS`` to count objects. The
+        result is empty if any of the node's three heap profiles is unusable.
+        """
         totals = [heap[kind].profile for heap in self._heaps]
         return stacks.difference(*totals[1:]).stacks if len(totals) == 3 else ()
 
@@ -165,7 +193,7 @@ def read(bundle: Bundle) -> Mapping[str, NodeProfiles]:
 
 
 def table(bundle: Bundle, file: str) -> top.Table:
-    """Return the table of ``pprof -top`` in a standalone text file."""
+    """Parse a text file that contains the output of ``pprof -top``. The result is cached."""
     return bundle.once(
         f"table in {file}", lambda: top.parse(islice(bundle.lines(file), traces.MAX_PARSED_LINES))
     )

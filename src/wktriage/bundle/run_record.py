@@ -1,4 +1,4 @@
-"""The type of run.json: what was requested, what the stack reported, and how the run ended."""
+"""Defines run.json, which records a run's options, its cluster details and how the run ended."""
 
 from __future__ import annotations
 
@@ -94,5 +94,9 @@ class RunRecord(msgspec.Struct, frozen=True):
 
     @classmethod
     def from_document(cls, document: object) -> RunRecord:
-        """Read a parsed run.json. Invalid fields get defaults, so that evidence is still saved."""
+        """Create a record from the parsed content of run.json.
+
+        Invalid fields get their default values, so that a damaged run.json does not prevent the
+        evidence from being saved.
+        """
         return salvage(document, cls)

@@ -19,10 +19,16 @@ TIMEOUT_SECONDS = 20
 
 
 def signer(bundle: Path, signature: Path, allowed: Path) -> tuple[str | None, str]:
-    """Return who signed the manifest, or None and why the signature is not accepted.
+    """Verify the SSH signature of a bundle's manifest, and identify the signer.
 
-    ``allowed`` is an allowed-signers file (ssh-keygen(1)). Raises UsageError for a missing file,
-    InfraError when ssh-keygen does not work.
+    ``allowed`` is a file of trusted keys in the allowed-signers format of ssh-keygen(1).
+
+    Returns:
+        ``(signer name, "")`` if the signature is valid, or ``(None, reason)`` if it is rejected.
+
+    Raises:
+        UsageError: The manifest, the signature or the allowed-signers file is missing.
+        InfraError: ssh-keygen cannot be started or times out.
     """
     for file in (bundle / MANIFEST, signature, allowed):
         if not file.is_file():

@@ -21,11 +21,17 @@ truncated entry, or a log line that another goroutine wrote at the same time."""
 
 
 class Crash(NamedTuple):
-    """A panic, fatal error or data race.
+    """A panic, fatal error or data race that was found in a log.
 
-    ``frames`` starts at the responsible line, if known, and continues with its callers. ``other``
-    has the same for the earlier access of a data race. ``stack`` has all frames. ``origin`` is as
-    in :class:`dumps.PrintedCrash`, or "exit" if the program ended in a logger's Fatal.
+    Attributes:
+        origin: How the crash was reported (see :class:`dumps.PrintedCrash`). The additional value
+            "exit" means that the program called a logger's Fatal method.
+        message: The redacted crash message.
+        frames: The stack frame that is responsible for the crash, followed by its callers.
+        other: For a data race, the frame of the earlier memory access, followed by its callers.
+        stack: The complete stack trace.
+        file: The path of the log in the bundle.
+        line: The line number of the crash in the log.
     """
 
     origin: str
@@ -38,7 +44,7 @@ class Crash(NamedTuple):
 
 
 def read(bundle: Bundle, file: str) -> dumps.Traces:
-    """Return the stacks in a log; it is only searched once."""
+    """Find the goroutine dumps, crashes and stack traces in a log file. The result is cached."""
 
     def search() -> dumps.Traces:
         reader = dumps.Reader(MAX_PARSED_LINES if bundle.texts else 0)
@@ -55,7 +61,7 @@ def read(bundle: Bundle, file: str) -> dumps.Traces:
 
 
 def crashes(bundle: Bundle, node: str) -> list[Crash]:
-    """Return the crashes of a node or a worker, recovered or not, in the order of its logs."""
+    """Return the crashes in the logs of a node or load worker, including recovered panics."""
     return bundle.once(f"crashes of {node}", lambda: list(_crashes(bundle, node)))
 
 

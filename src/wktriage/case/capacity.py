@@ -10,15 +10,21 @@ NAME = "capacity.json"
 
 
 class RatePoint(msgspec.Struct, frozen=True):
-    """One measurement in a capacity search: whether the offered ``rate`` (messages/s) passed.
+    """The result of testing one send rate during a capacity search.
 
-    ``step`` numbers the short steps of a run from 1, and is 0 for the full-length window. ``clean``
-    is false on the first cluster, which the search deliberately overloads. ``p99`` and ``mean`` are
-    the client-side send latency in seconds, and ``stages`` is its breakdown.
-
-    If ``counts`` is false, the point is ignored for the bounds. This applies to a failure caused by
-    a single stall, an earlier overload or profiling. It also applies to a passed step if a full
-    window at the same rate had errors or a crash.
+    Attributes:
+        rate: The target rate in messages per second.
+        passed: Whether the cluster sustained the rate.
+        clean: Whether the rate was tested on a fresh cluster. This is false for the first cluster,
+            which the search deliberately overloads.
+        p99: The 99th percentile of the send latency at the clients, in seconds.
+        mean: The mean send latency at the clients, in seconds.
+        stages: The send latency broken down by stage.
+        counts: Whether the result is used to compute the capacity. A failure is ignored if it was
+            caused by a single stall, an earlier overload or profiling. A pass in a short step is
+            ignored if a full-length test at the same rate had errors or a crash.
+        step: The number of the short load step within its run, starting at 1. The value 0 means a
+            full-length test.
     """
 
     rate: float
@@ -37,9 +43,12 @@ class RatePoint(msgspec.Struct, frozen=True):
 class Capacity(msgspec.Struct, frozen=True):
     """All measurements of a capacity search.
 
-    ``p99`` is the latency limit in seconds, and ``max_rate`` is the highest rate to try in
-    messages/s. ``recovered`` is whether a step passed after the highest overload, or None if that
-    was not tested.
+    Attributes:
+        p99: The limit for the p99 send latency, in seconds.
+        max_rate: The highest rate to try, in messages per second.
+        points: The results of the tested rates.
+        recovered: Whether the cluster passed a test again after its highest overload. None means
+            that recovery was not tested.
     """
 
     p99: float
@@ -60,19 +69,20 @@ class Capacity(msgspec.Struct, frozen=True):
 
     @property
     def contradiction(self) -> tuple[float, float] | None:
-        """The highest rate that passed and the lowest that failed, if they contradict each other.
+        """A pair of rates with conflicting results, or None if all results are consistent.
 
-        None in the normal case, in which every failed rate is above every passed one.
+        The pair is (highest passed rate, lowest failed rate). For example, ``(900, 800)`` means
+        that the cluster sustained 900 messages/s in one test but failed at 800 in another.
         """
         passed, failed = self._highest_pass, self._lowest_failure
         return (passed, failed) if passed >= failed else None
 
     @property
     def lower(self) -> RatePoint | None:
-        """The lower bound of the capacity: the highest rate that safely passed; None if none did.
+        """The measurement that sets the lower bound of the capacity, or None if there is no bound.
 
-        It must be below every rate that failed, and a freshly started cluster must have passed this
-        rate or a higher one.
+        The bound is the highest passed rate that meets two conditions. First, it is below every
+        failed rate. Second, a fresh cluster has sustained at least this rate.
         """
         passes = self._valid_points(passed=True)
         confirmed = max((point.rate for point in passes if point.clean), default=0.0)
@@ -81,10 +91,10 @@ class Capacity(msgspec.Struct, frozen=True):
 
     @property
     def upper(self) -> RatePoint | None:
-        """The upper bound of the capacity: the lowest rate that surely fails; None if none does.
+        """The measurement that sets the upper bound of the capacity, or None if there is no bound.
 
-        It must be above every rate that passed, and a freshly started cluster must have failed at
-        this rate or a lower one.
+        The bound is the lowest failed rate that meets two conditions. First, it is above every
+        passed rate. Second, a fresh cluster has failed at this rate or at a lower rate.
         """
         failures = self._valid_points(passed=False)
         confirmed = min((point.rate for point in failures if point.clean), default=math.inf)

@@ -1,7 +1,8 @@
-"""The data types of case.json.
+"""The data types of case.json, the record of an investigation.
 
-Every run of a case belongs to one of its ``trials``. Experiments, comparisons and call site tests
-store only their plan and result. They refer to their trials by a series id.
+A case stores all its runs in a list of trials. A trial is a single run, or two runs in parallel.
+Related trials form a series. Experiments and comparisons store only their plan and result, and use
+a series id to find their trials.
 """
 
 from __future__ import annotations
@@ -55,9 +56,9 @@ with late deliveries is treated as failed instead.
 
 
 class InvalidReason(msgspec.Struct, frozen=True):
-    """A crash, error, loss or lack of evidence that keeps a run from counting as a success.
+    """The reason why a run cannot count as a success, such as a crash or missing evidence.
 
-    ``text`` completes a sentence that begins with the run's name.
+    ``text`` is a sentence without a subject. Callers put the run's name in front of it.
     """
 
     kind: Literal["crash", "errors", "lost_deliveries", "missing_evidence"]
@@ -65,9 +66,13 @@ class InvalidReason(msgspec.Struct, frozen=True):
 
 
 class WaitChange(msgspec.Struct, frozen=True):
-    """A call site at which head waits ``seconds`` longer than base; negative if base waits longer.
+    """The difference in waiting time at one call site between the base and head commits.
 
-    ``signal`` is the latency that the wait is part of, and ``position`` its file and line.
+    Attributes:
+        signal: The name of the latency signal that includes this wait.
+        function: The function that waits.
+        position: The file and line of the call site.
+        seconds: The extra waiting time in the head commit. A negative value means a shorter wait.
     """
 
     signal: str
@@ -77,10 +82,13 @@ class WaitChange(msgspec.Struct, frozen=True):
 
 
 class Suspect(msgspec.Struct, frozen=True):
-    """A wait that is suspected of causing a rise in latency.
+    """A call site whose waiting time is suspected of causing a rise in latency.
 
-    ``pairs`` is the number of pairs of runs, and ``seen_in`` counts the pairs in which the wait
-    grew. ``confirmed`` is true if that count is too high to be chance.
+    Attributes:
+        wait: The call site and the change in its waiting time.
+        seen_in: The number of run pairs in which the waiting time grew.
+        pairs: The total number of run pairs.
+        confirmed: Whether the waiting time grew in too many pairs to be a coincidence.
     """
 
     wait: WaitChange
@@ -90,16 +98,18 @@ class Suspect(msgspec.Struct, frozen=True):
 
 
 class Run(msgspec.Struct, frozen=True):
-    """A finished run, with the category of its verdict.
+    """The result of one finished run in a case.
 
-    ``failure`` explains why the run did not sustain its load or meet the trial's expectation.
-    ``measured`` is false if there is not enough evidence to decide that. A run with a ``flaw``
-    either has a failure or is not measured.
-
-    ``values`` maps signal names to values, ``idle`` contains the costs per second without load,
-    and ``stops`` maps the ids of hard stops to their messages. When commits are compared, the head
-    run's ``waits`` lists the waits that differ from the base run. It is None until the execution
-    traces have been compared.
+    Attributes:
+        category: The category of the run's verdict.
+        failure: The reason why the run did not sustain its load or meet the trial's expectation.
+        measured: Whether there is enough evidence to decide if the run passed.
+        values: The measured values, as ``{signal name: value}``.
+        idle: The costs per second while the cluster had no load.
+        stops: The run's blocking problems (hard stops), as ``{id: message}``.
+        flaw: A crash, error, message loss or gap in the evidence. A run with a flaw never passes.
+        waits: The waiting times that differ from the base commit's run. This field is set only for
+            the head commit's run, after the execution traces have been compared.
     """
 
     bundle: BundleRef
@@ -124,12 +134,19 @@ class Run(msgspec.Struct, frozen=True):
 
 
 class Rules(msgspec.Struct, frozen=True, omit_defaults=True):
-    """Conditions that a trial declares in advance and that are checked after its runs.
+    """The requirements that the runs of a trial must meet.
 
-    A control run must have the same inputs as ``reference``, and a treatment run may differ only in
-    ``variable``. If there is no reference, the trial's own control is used. The inputs in
-    ``varied`` may also differ, because a change of size affects several inputs. Every run starts
-    with the data in ``snapshot``. ``disturbed_if`` and ``expect`` are predicates over signals.
+    The rules are declared before the trial starts and are checked after its runs.
+
+    Attributes:
+        reference: The run whose inputs the trial must reproduce. The default is the trial's own
+            control run.
+        variable: The one setting that the treatment run changes.
+        snapshot: The saved data that every run starts with.
+        disturbed_if: Conditions that make a run invalid, such as ``clock_step > 0.5``.
+        expect: The condition that a run must meet to pass.
+        varied: Other inputs that are allowed to differ. For example, changing the size of the
+            workload affects several inputs at once.
     """
 
     reference: BundleRef | None = None
@@ -159,19 +176,19 @@ class Trial(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def by_side(self) -> list[tuple[Side, Run]]:
-        """The trial's runs with their sides, in the order in which they were started."""
+        """A (side, run) pair for each run, in start order. The side is control or treatment."""
         return list(zip(self.sides, self.runs, strict=True))
 
 
 @dataclass(frozen=True)
 class Series:
-    """The trials that belong together, in the order in which they ran."""
+    """A chronological list of related trials, such as all trials of one experiment."""
 
     trials: Sequence[Trial]
 
     @property
     def counted(self) -> list[Trial]:
-        """The valid trials, without those that were excluded."""
+        """The trials that were not excluded from the results."""
         return [trial for trial in self.trials if trial.excluded is None]
 
     @property
@@ -181,27 +198,34 @@ class Series:
 
     @property
     def pairs(self) -> list[tuple[Run, Run]]:
-        """Control and treatment of each finished pair."""
+        """The finished pairs of valid runs, as (control run, treatment run) tuples."""
         return list(
             zip(self.counted_runs(Side.CONTROL), self.counted_runs(Side.TREATMENT), strict=False)
         )
 
     @property
     def disturbed_in_a_row(self) -> int:
-        """How many of the last trials were disturbed."""
+        """The number of consecutive disturbed trials at the end of the series.
+
+        A trial is disturbed if an outside influence, such as background load, made it invalid.
+        """
         return len(list(takewhile(lambda trial: trial.disturbed, reversed(self.trials))))
 
     def counted_runs(self, side: Side) -> list[Run]:
-        """Return the control's or the treatment's runs, without those of excluded trials."""
+        """Return the runs on one side (control or treatment). Excluded trials are skipped."""
         return [run for trial in self.counted for its, run in trial.by_side if its is side]
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """The result of a search.
+    """The result of a search command, such as ``wktriage bisect``.
 
-    ``outcome`` is a short code and ``why`` explains it. ``next`` lists suggested next steps, and
-    ``details`` lists additional findings. ``command`` performs the last suggested step, and does
-    not yet include the options that select the user's cluster.
+    Attributes:
+        outcome: A short result code, such as "worse".
+        why: An explanation of the outcome.
+        next: The suggested next steps.
+        details: Additional findings.
+        command: A command line that performs the last suggested step. The options that select the
+            user's cluster are added later.
     """
 
     outcome: str
@@ -216,11 +240,13 @@ MOVED: tuple[Direction, ...] = ("worse", "better")
 
 
 class SignalChange(msgspec.Struct, frozen=True):
-    """The change in one signal from base to head.
+    """The change in one signal between the base commit and the head commit.
 
-    ``idle`` contains the values of base and head without load. ``functions`` lists the functions
-    that account for the change. If a latency rose, ``suspect`` is the call site that the execution
-    traces point to.
+    Attributes:
+        idle: The signal's values without load, as a (base, head) pair.
+        functions: The functions that account for the change.
+        suspect: The call site that probably caused a rise in latency, according to the execution
+            traces.
     """
 
     effect: Effect = msgspec.field(name="comparison")
@@ -246,13 +272,13 @@ class SignalChange(msgspec.Struct, frozen=True):
 
     @property
     def means(self) -> list[str]:
-        """The values of base and head, with their unit."""
+        """The mean values for the base commit and the head commit, formatted with their unit."""
         sides = map(known, (self.effect.control, self.effect.treatment))
         return [self._shown(fmean(side) if side else None) for side in sides]
 
     @property
     def difference(self) -> str:
-        """The change in percent."""
+        """The estimated change as text, such as "+12.5 %"."""
         return self.effect.amount(self.effect.shift)
 
     @property
@@ -263,7 +289,10 @@ class SignalChange(msgspec.Struct, frozen=True):
 
     @property
     def idle_parts(self) -> str:
-        """What base and head cost without any load, with the unit; empty if not measured."""
+        """The idle costs of the base commit and the head commit, as comma-separated text.
+
+        An idle cost is measured without load. The text is empty if neither cost was measured.
+        """
         return ", ".join(map(self._shown, self.idle)) if any(self.idle) else ""
 
     def _shown(self, value: float | None) -> str:
@@ -271,12 +300,15 @@ class SignalChange(msgspec.Struct, frozen=True):
 
 
 class Comparison(msgspec.Struct, frozen=True):
-    """A comparison of two commits, in which base is the control and head is the treatment.
+    """A performance comparison of two commits.
 
-    The commits run in parallel if ``together`` is true, and sequentially otherwise. ``share`` is
-    the fraction of the scenario's load that is used. ``probes`` lists the numbers of the trials
-    whose load was unsuitable for this machine. ``learning`` is true if the machine's noise had not
-    been measured before.
+    Attributes:
+        base: The commit that serves as the control.
+        head: The commit under test.
+        together: Whether the two commits run in parallel rather than sequentially.
+        share: The fraction of the scenario's load that is applied.
+        probes: The trial numbers at which the load proved unsuitable for this machine.
+        learning: True if this machine's measurement noise was not yet known.
     """
 
     base: str
@@ -292,24 +324,28 @@ class Comparison(msgspec.Struct, frozen=True):
 
     @property
     def series(self) -> str:
-        """The id of the series with this comparison's trials."""
+        """The series id under which the case stores this comparison's trials."""
         return comparison_series(self.base, self.head, self.expect)
 
     @property
     def result(self) -> Answer:
-        """The comparison's answer; "unclear" until it has finished."""
+        """The result of the comparison. An unfinished comparison has the outcome "unclear"."""
         return self.answer or Answer("unclear", "The comparison has not finished.")
 
     @property
     def findings(self) -> tuple[str, ...]:
-        """A line for each signal whose change is traced to functions."""
+        """Lines of text that name the functions responsible for each changed signal."""
         return tuple(
             f"{row.title}: {', '.join(row.functions)}" for row in self.rows if row.functions
         )
 
 
 def comparison_series(base: str, head: str, expect: str | None = None) -> str:
-    """Return the id of the series that compares two commits, by costs or by an expectation."""
+    """Return the series id for the trials that compare two commits.
+
+    The id has the form ``commits/<base>/<head>``. If ``expect`` is given, that condition is
+    appended as a fourth part.
+    """
     return "/".join(filter(None, ("commits", base, head, expect)))
 
 
@@ -318,16 +354,20 @@ SHORT = "/short"
 
 
 def experiment_series(number: int) -> str:
-    """Return the id of the series of a case's experiment, counted from 1."""
+    """Return the series id for an experiment's trials, such as "experiment/1" for the first."""
     return f"experiment/{number}"
 
 
 class CallSiteTest(msgspec.Struct, frozen=True):
-    """A test of whether a suspected call site causes a problem, registered before its first run.
+    """A test of whether a suspected line of code causes a problem.
 
-    After ``variable`` is changed, the call site must still have a share of at least ``least_share``
-    in every run. ``settings`` lists node settings that may affect the call site and must also be
-    ruled out.
+    The test changes one variable, such as the load, and checks that the line still stands out in
+    the profiles. The plan is recorded before the first run.
+
+    Attributes:
+        least_share: The minimum share of the profiled cost that the line must have in every run.
+        settings: Node settings that could affect the line. Separate experiments must rule out these
+            settings as the cause.
     """
 
     control: BundleRef
@@ -348,16 +388,20 @@ class CallSiteTest(msgspec.Struct, frozen=True):
 
     @property
     def expectation(self) -> str:
-        """What is changed and expected, as a sentence."""
+        """A sentence that states the change under test and the expected result."""
         share = show(self.least_share, "share")
         return f"With {self.variable}, {self.name} must keep a share of at least {share}."
 
 
 class Growth(msgspec.Struct, frozen=True):
-    """The result of ``scale``: how costs grow along one dimension.
+    """The result of ``wktriage scale``, which measures how costs grow with the workload's size.
 
-    ``control`` is the run at the largest size in the fit. ``planned`` lists the sizes that were
-    tried first, and ``at`` is the size to extrapolate to.
+    Attributes:
+        along: The dimension that was increased, such as the number of users.
+        planned: The sizes that were tried first.
+        control: The run with the largest size that the fit uses.
+        fit: The growth curves that were fitted to the measurements.
+        at: The target size for which costs are predicted.
     """
 
     along: Along
@@ -367,7 +411,7 @@ class Growth(msgspec.Struct, frozen=True):
     at: int
 
     def extrapolated(self, cost: GrowthEntry) -> float:
-        """Return a cost extrapolated to the size ``at``."""
+        """Predict the value of a cost at the target size, ``self.at``."""
         return cost.at(self.at / self.fit.sizes[-1])
 
     def extrapolation(self, cost: GrowthEntry) -> str:
@@ -381,10 +425,12 @@ class Growth(msgspec.Struct, frozen=True):
 
 
 class GrowthTest(msgspec.Struct, frozen=True):
-    """A test of a growth prediction at a new ``size``, registered before its run.
+    """A test that checks a predicted cost by measuring it with a larger workload.
 
-    ``fixed`` contains the finding's values with the most recently tested fix, one for each size in
-    the fit.
+    The prediction is recorded before the run starts.
+
+    After a fix has been tested, ``fixed`` contains the costs that were measured with the latest
+    fix. There is one value for each workload size in the original measurements.
     """
 
     finding: GrowthEntry
@@ -404,7 +450,7 @@ class GrowthTest(msgspec.Struct, frozen=True):
 
     @property
     def expectation(self) -> str:
-        """The prediction and what would refute it, as sentences."""
+        """A message that states the predicted cost and the result that would refute the growth."""
         cost = self.finding
         least = cost.values[-1] * TEST_SIZE_FACTOR ** (cost.expected_exponent + EXCESS_EXPONENT)
         return (
@@ -414,11 +460,14 @@ class GrowthTest(msgspec.Struct, frozen=True):
 
 
 class Subject(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The request that identifies a case. A later command with the same subject resumes the case.
+    """The request that started a case. Repeating the same request resumes the case.
 
-    ``program`` is the name of the search, and ``build`` is a hash of the build command. ``run``
-    contains the extra vars that define a run, and ``asked`` contains all options of an
-    investigation. ``inputs`` is a hash of everything else that the runs depend on.
+    Attributes:
+        program: The name of the search command, such as "bisect".
+        build: A hash of the build command.
+        run: The Ansible extra vars that define a run.
+        asked: All options that were passed to an investigation.
+        inputs: A hash of everything else that the runs depend on.
     """
 
     program: str = "experiment"
@@ -447,26 +496,29 @@ class Experiment(msgspec.Struct, frozen=True):
 
     @property
     def final_evaluation(self) -> Evaluation | None:
-        """The evaluation of all runs; None while runs are left, or if the experiment stopped."""
+        """The evaluation of all runs, or None if the experiment is unfinished or stopped early."""
         last = self.outcomes[-1] if self.outcomes else None
         complete = last is not None and len(last.held.treatment) >= self.repeats
         return last if complete and not self.stopped else None
 
     @property
     def outcome(self) -> Outcome | None:
-        """The experiment's outcome; None while it is under way, or if it stopped early."""
+        """The final outcome, or None if the experiment is unfinished or stopped early."""
         return self.final_evaluation.outcome if self.final_evaluation else None
 
     @property
     def answer(self) -> Answer:
-        """The experiment's outcome with the reason, once no run is left."""
+        """The outcome and its explanation. Use this property only after the experiment ends."""
         if self.final_evaluation is None:
             return Answer("stopped", str(self.stopped))
         return Answer(str(self.final_evaluation.outcome), self.final_evaluation.why)
 
 
 class Condition(msgspec.Struct, frozen=True):
-    """A precondition for a code change. ``file`` is the supporting file in the case directory."""
+    """A requirement that must be met before a code change is justified.
+
+    ``file`` is the path of the supporting evidence, relative to the case directory.
+    """
 
     id: str
     met: bool
@@ -502,7 +554,7 @@ class CaseFile(msgspec.Struct, frozen=True):
     replayed: bool = False
 
     def series(self, name: str) -> Series:
-        """Return the trials of a series; there may be none yet."""
+        """Return the trials in the named series. The result is empty if none has run yet."""
         return Series([trial for trial in self.trials if trial.series == name])
 
     @property
@@ -512,19 +564,22 @@ class CaseFile(msgspec.Struct, frozen=True):
 
     @property
     def steps(self) -> list[Trial]:
-        """The trials that are plain scenario runs, outside any experiment or comparison."""
+        """The trials that run a plain scenario and are not part of an experiment or comparison."""
         compared = {each.series for each in self.comparisons}
         return [t for t in self.trials if t.rules.variable is None and t.series not in compared]
 
     @property
     def proven(self) -> CallSiteTest | GrowthTest | None:
-        """The test of a suspected line of code, if it confirmed that line; or else None."""
+        """The test that confirmed a suspected line of code, or None if no line is confirmed."""
         test = self.call_site or self.growth_test
         return test if test and test.outcome is Outcome.SUPPORTED else None
 
     @property
     def open_settings(self) -> list[str]:
-        """The settings that may affect the confirmed call site and have not been ruled out yet."""
+        """The node settings that experiments must still rule out as the cause of the problem.
+
+        The list is empty until a suspected call site has been confirmed.
+        """
         refuted = [
             each.registration.variable.fingerprint_input
             for each in self.experiments

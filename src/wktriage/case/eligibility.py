@@ -45,11 +45,14 @@ _LINE_SHOWN = 120
 
 
 def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
-    """Check the conditions for a code change, and write them to the case.
+    """Evaluate the conditions that must be met before a code change is justified.
 
-    ``asked`` contains the options of ``wktriage case eligible``. With ``regression_test`` and
-    ``wukongim_checkout``, the test is run on the base first. Raises UsageError for invalid options,
-    and InfraError if git or go is missing.
+    The results are saved in the case and returned.
+
+    ``asked`` contains the options of ``wktriage case eligible``. If the options include a
+    regression test, the function runs that test on the unfixed code to confirm that it fails.
+
+    Raises UsageError for invalid options, and InfraError if git or go is missing.
     """
     because = str(asked.get("because") or "")
     scenarios = list(dict.fromkeys([case.verdict["scenario"]["name"], *ALWAYS]))
@@ -181,9 +184,13 @@ def _unexplained_fix(case: Case) -> str | None:
 
 
 def no_failure(test: TestRun | None, because: str) -> str | None:
-    """Return why a test run on the base doesn't show the defect, or None if it does.
+    """Return an error message if a regression test did not reproduce the defect, or else None.
 
-    The test must fail, with ``because`` in its output, and print more than Go's own status lines.
+    ``test`` is the result of running the test on the unfixed code. To reproduce the defect, the
+    test must fail and print its own failure message. Go's status lines, such as ``--- FAIL``, are
+    not enough.
+
+    The ``because`` argument is a string that must appear in the test's output.
     """
     if test is None:
         return "No regression test has been run on the base."
@@ -200,10 +207,14 @@ def no_failure(test: TestRun | None, because: str) -> str | None:
 
 
 def semantics_problem(diff: str) -> str | None:
-    """Return the first line of a unified diff that adds a local-only branch or weakens durability.
+    """Return an error message if a unified diff appears to break cluster semantics, or else None.
 
-    Test files are ignored. The rule exists because a single node must run the same code as a larger
-    cluster. Returns None if there is no such line.
+    Two types of added Go code are rejected:
+
+    - Special handling for a single node, which must run the same code as a larger cluster.
+    - Weaker durability or quorum settings, such as ``NoSync``.
+
+    The message quotes the first offending line. Test files are ignored.
     """
     file = ""
     for line in diff.splitlines():

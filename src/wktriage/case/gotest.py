@@ -1,7 +1,8 @@
-"""Runs the regression test of a fix several times in a worktree of a ref.
+"""Runs a Go regression test several times in a temporary git worktree.
 
-``go test`` prints "ok" even if no test ran, and has the same exit code for a failed assertion and a
-compile error. So the result is read from the events of ``go test -json`` (test2json).
+The result is read from the events of ``go test -json``, because the exit code is ambiguous. ``go
+test`` succeeds even if no test ran, and it uses the same exit code for a failed assertion and a
+compile error.
 """
 
 from __future__ import annotations
@@ -57,11 +58,13 @@ class Result(StrEnum):
 
 
 class TestRun(msgspec.Struct, frozen=True):
-    """The result of a regression test at one ref.
+    """The result of running a regression test on one git revision.
 
-    ``tests`` names the failed tests in the form ``package.Test``. If no test failed, it names the
-    tests that passed. ``output`` holds up to 4 MB of their output. A benchmark counts as failed if
-    its result exceeds ``limit``.
+    Attributes:
+        tests: The names of the failed tests, in the form ``package.Test``. If no test failed, the
+            passed tests are listed instead.
+        output: Up to 4 MB of output from the listed tests.
+        limit: The highest benchmark result that passes, such as "500 B/op".
     """
 
     __test__ = False  # pytest: this is no test
@@ -82,13 +85,15 @@ Attempt = tuple[Result, tuple[str, ...], str]
 def run(
     checkout: Path, ref: str, command: str, tests_from: str | None = None, limit: str | None = None
 ) -> TestRun:
-    """Run a ``go test`` command ``ATTEMPTS`` times in a worktree of ``ref``.
+    """Run a ``go test`` command several times on a git revision, and return the overall result.
 
-    A new test does not exist in an older commit, so test files (``_test.go``, ``testdata/``) are
-    first copied into the worktree. The files come from the ref ``tests_from``. Without
-    ``tests_from``, the checkout's uncommitted test files are copied.
+    The revision ``ref`` is checked out in a temporary worktree. An old revision does not contain a
+    newly written test, so test files are copied into the worktree before the command runs.
 
-    Raises UsageError for an invalid ref or command, and InfraError if git or go is missing.
+    By default, the uncommitted test files in ``checkout`` are copied. Set ``tests_from`` to take
+    the test files from another revision instead.
+
+    Raises UsageError for an invalid revision or command, and InfraError if git or go is missing.
     """
     environment, words = command_words(command)
     is_benchmark = any(word.partition("=")[0] in ("-bench", "--bench") for word in words)
@@ -116,10 +121,13 @@ def run(
 
 
 def command_words(command: str) -> tuple[dict[str, str], list[str]]:
-    """Split a ``go test`` command into environment and arguments.
+    """Validate a ``go test`` command line, and return its environment variables and arguments.
 
-    Some variables of Go may precede it (``GOWORK=off go test …``). Raises UsageError for any other
-    command, variable, flag or package.
+    The line can start with variable assignments, as in ``GOWORK=off go test ./pkg -run TestX``. The
+    flags ``-json``, ``-count=1`` and ``-benchmem`` are added to the returned arguments.
+
+    The command can come from an untrusted case, so only known safe variables, flags and package
+    paths are accepted. Anything else raises UsageError.
     """
     try:
         words = shlex.split(command)
@@ -156,7 +164,11 @@ def command_words(command: str) -> tuple[dict[str, str], list[str]]:
 
 
 def read_events(text: str, limit: str | None = None) -> Attempt:
-    """Read the result of one attempt. Lines that aren't events count as output."""
+    """Parse the output of ``go test -json`` into a (result, test names, test output) tuple.
+
+    Lines that are not JSON events are treated as ordinary output. For a benchmark, ``limit`` is the
+    highest result that passes, such as "500 B/op".
+    """
     ended: dict[str, set[str]] = defaultdict(set)
     printed: dict[str, list[str]] = defaultdict(list)
     for line in text.splitlines(keepends=True):

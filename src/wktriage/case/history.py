@@ -1,4 +1,4 @@
-"""The types of history.json, which a case of ``wktriage history`` keeps as evidence."""
+"""Reads and writes history.json, which stores the results of ``wktriage history`` in a case."""
 
 from __future__ import annotations
 
@@ -10,9 +10,10 @@ NAME = "history.json"
 
 
 class Revision(msgspec.Struct, frozen=True):
-    """The measurements of one revision. ``problem`` says why there are no values.
+    """The measurements of one git revision.
 
-    ``full`` is true if the host was CPU-saturated, which lowers measured costs by up to 25 %.
+    If the revision could not be measured, ``problem`` gives the reason. ``full`` is true if the
+    host was CPU-saturated. Saturation lowers the measured costs by up to 25 %.
     """
 
     commit: str
@@ -25,9 +26,13 @@ class Revision(msgspec.Struct, frozen=True):
 
 
 class Change(msgspec.Struct, frozen=True):
-    """A change in a signal between two directly compared commits.
+    """A change in one signal between two commits.
 
-    ``share`` is its relative size.
+    Attributes:
+        signal: The name of the signal.
+        after: The older commit. The change happened after this commit.
+        commit: The newer commit, which shows the change.
+        share: The relative size of the change. For example, 0.1 means a 10 % increase.
     """
 
     signal: str
@@ -45,7 +50,7 @@ class History(msgspec.Struct, frozen=True):
 
 
 def read(case: Case) -> History:
-    """Return the history in a case; it is empty for other kinds of cases."""
+    """Load a case's history.json. Return an empty history if the case has no such file."""
     return case.read_evidence(NAME, History) or History()
 
 

@@ -39,7 +39,7 @@ _SIZE = re.compile(r"(\d+(?:\.\d+)?)\s*(%?)\Z")
 
 
 class TamperedError(TriageError):
-    """A registration or a bundle was changed after it was recorded."""
+    """Raised when an experiment's plan or a bundle was modified after it was recorded."""
 
     exit_code = 2
 
@@ -55,7 +55,11 @@ class Side(StrEnum):
 
 
 class MinEffect(msgspec.Struct, frozen=True):
-    """The smallest effect that matters: a share of the control's value, or in the signal's unit."""
+    """The smallest change in a signal that an experiment treats as meaningful.
+
+    If ``relative`` is true, ``size`` is a fraction of the control value, so 0.1 means 10 %.
+    Otherwise ``size`` is an absolute amount in the signal's unit.
+    """
 
     size: float
     relative: bool
@@ -65,7 +69,10 @@ class MinEffect(msgspec.Struct, frozen=True):
 
     @classmethod
     def parse(cls, text: str) -> MinEffect:
-        """Parse ``10%`` (of the control's value) or ``0.05`` (in its unit). Raises UsageError."""
+        """Parse a relative effect such as ``10%``, or an absolute effect such as ``0.05``.
+
+        Raises UsageError if the text has another format, or if the percentage is 100 or more.
+        """
         parts = _SIZE.match(text.strip())
         size = float(parts[1]) / (100 if parts[2] else 1) if parts else math.inf
         if parts is None or (parts[2] and size >= 1):
@@ -77,7 +84,11 @@ class MinEffect(msgspec.Struct, frozen=True):
 
 
 class BundleRef(msgspec.Struct, frozen=True):
-    """A bundle: its id, the hash of its manifest (which covers all files), and its directory."""
+    """A reference to a bundle on disk.
+
+    The reference stores the hash of the bundle's manifest, so later changes to the evidence can be
+    detected.
+    """
 
     bundle_id: str
     manifest_sha256: str
@@ -85,7 +96,11 @@ class BundleRef(msgspec.Struct, frozen=True):
 
     @classmethod
     def from_bundle(cls, bundle: Bundle) -> BundleRef:
-        """Return the reference to a bundle. Raises UsageError when it has no final manifest."""
+        """Create a reference to a bundle.
+
+        Raises UsageError if the bundle has no usable manifest, or if some of its evidence has not
+        yet been fetched from the hosts.
+        """
         if bundle.manifest is None or bundle.manifest_sha256 is None:
             raise UsageError(f"{bundle.root} has no usable manifest: record the run again")
         if bundle.manifest.get(LEFT):
@@ -102,7 +117,10 @@ class BundleRef(msgspec.Struct, frozen=True):
         raise UsageError(f"bundle {self.bundle_id} is missing: restore it")
 
     def unchanged(self, runs_dir: Path) -> Bundle:
-        """Open the bundle. Raises TamperedError when it was replaced or edited."""
+        """Open the bundle and verify that it has not changed since this reference was created.
+
+        Raises TamperedError if the bundle was replaced or edited.
+        """
         bundle = self.open(runs_dir)
         if bundle.manifest_sha256 != self.manifest_sha256:
             raise TamperedError(
@@ -132,7 +150,10 @@ class Variable(msgspec.Struct, frozen=True):
 
 
 class Snapshot(msgspec.Struct, frozen=True):
-    """The data that every run starts with: its name, and the hash and size of its files."""
+    """A reference to saved cluster data, which lets several runs start from the same state.
+
+    ``sha256`` is the hash of the saved files, and ``bytes`` is their total size.
+    """
 
     name: str
     sha256: str
@@ -140,15 +161,22 @@ class Snapshot(msgspec.Struct, frozen=True):
 
 
 class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The plan of an experiment: what to run, and how to evaluate the results.
+    """The plan of an experiment, which says what to run and how to evaluate the results.
 
-    ``expected``, ``falsified_if``, ``stop_if`` and ``disturbed_if`` are predicates over signals.
-    ``cause`` is the hypothesis under test, and ``duration`` is the window of each run in seconds.
-    In accumulated mode, every run starts with the data in ``snapshot``. If ``together`` is true,
-    both sides run in parallel.
+    Conditions are written as expressions over signals, such as ``send_errors > 0``.
 
-    ``stops`` lists the hard stops that the control run already had. Any other hard stop ends the
-    experiment. ``inputs`` is a hash of the inventory, the scenario and the binaries.
+    Attributes:
+        cause: The hypothesis under test.
+        expected: The condition that supports the hypothesis.
+        falsified_if: The condition that refutes the hypothesis.
+        duration: The length of each run's measurement window, in seconds.
+        stop_if: A condition that ends the experiment early.
+        disturbed_if: Conditions that make a run invalid.
+        snapshot: The saved data that every run starts with in accumulated mode.
+        together: Whether the control and the treatment run in parallel.
+        stops: The blocking problems (hard stops) that the original run already had. Any new hard
+            stop ends the experiment.
+        inputs: A hash of the inventory, the scenario and the binaries.
     """
 
     question: str
@@ -174,7 +202,7 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def schedule(self) -> str:
-        """A phrase for messages that says whether the sides run in parallel or sequentially."""
+        """The text "side by side" for parallel runs, or "in turn" for sequential runs."""
         return "side by side" if self.together else "in turn"
 
     def sha256(self) -> str:
@@ -182,10 +210,13 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
         return hashlib.sha256(msgspec.json.encode(self, order="sorted")).hexdigest()
 
     def order(self, repeats: int) -> list[Side]:
-        """Return the sides of ``2 * repeats`` runs, in an order drawn from the seed.
+        """Return the order in which to perform the control runs (A) and the treatment runs (B).
 
-        It consists of blocks A B B A or B A A B, so that a steady drift of the machine affects both
-        sides alike. An extended experiment keeps the order of its first runs.
+        ``repeats`` is the number of runs on each side. The runs are arranged in ABBA or BAAB
+        blocks, so that a gradual change in the machine's speed affects both sides equally.
+
+        The seed determines the pattern of each block. Increasing ``repeats`` does not change the
+        order of the earlier runs.
         """
         a, b = Side.CONTROL, Side.TREATMENT
         sides: list[Side] = []
@@ -196,16 +227,22 @@ class Registration(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def parse(text: str, what: str) -> Predicate:
-    """Parse a predicate over signals. Raises UsageError; its message starts with ``what``."""
+    """Parse a condition on signals, such as ``send_errors > 0``.
+
+    Raises UsageError if the text is invalid. ``what`` is the name of the option being parsed, and
+    is used as the prefix of the error message.
+    """
     return typed_predicates.parse(text, what, signals.catalogue())
 
 
 def effects(predicate: Predicate, *, negated: bool = False) -> Iterator[tuple[str, bool] | None]:
-    """Yield the expected effect for each part of a predicate.
+    """Yield the direction of change that each condition in a predicate expects.
 
-    A part that compares a measured signal with a number yields ``(signal, should_rise)``. Any other
-    part, such as a comparison of a count, yields None. The caller evaluates such parts by counting
-    the runs that meet the expectation.
+    A threshold on a continuous signal yields a ``(signal, should_rise)`` tuple. For example,
+    ``sent_rate > 200`` yields ``("sent_rate", True)``.
+
+    Any other condition, such as a threshold on an error count, yields None. The caller evaluates
+    those conditions by counting the runs that meet the expectation.
     """
     if predicate.form == "not":
         yield from effects(predicate.children[0], negated=not negated)
@@ -220,11 +257,15 @@ def effects(predicate: Predicate, *, negated: bool = False) -> Iterator[tuple[st
 
 
 def exclusion_rule(usual: float | None, foreign_load: float) -> tuple[str, ...]:
-    """Return the predicates that invalidate a run when the sides run sequentially.
+    """Return the conditions that make a run invalid in an experiment with sequential runs.
 
-    ``usual`` is the background load in the first run, and ``foreign_load`` is the allowed increase.
-    Both are fractions of the host's CPU. The limit is relative because background load includes the
-    container engine, whose usage differs between hosts.
+    The result contains the standard ``DISTURBED`` conditions and a limit on background CPU load.
+    The limit is relative to the first run, because normal background load differs between hosts.
+
+    Args:
+        usual: The background load in the first run, as a fraction of the host's CPU. If it is None,
+            no limit is added.
+        foreign_load: The allowed increase in background load, in the same unit.
     """
     if usual is None:
         return DISTURBED

@@ -1,4 +1,4 @@
-"""The results of an experiment: what changed by how much, and what that means."""
+"""Data types for the results of an experiment, including effect sizes and the final outcome."""
 
 from __future__ import annotations
 
@@ -44,7 +44,12 @@ class Effect(msgspec.Struct, frozen=True):
     paired: bool = False
 
     def change(self) -> Literal["more", "less", "same", "unclear"]:
-        """Return the direction of the change, if it exceeds the minimum effect and the noise."""
+        """Classify the change based on its confidence interval.
+
+        The result is "more" or "less" if the whole interval lies beyond both the minimum effect and
+        the noise. It is "same" if the interval rules out a change as large as the minimum effect.
+        In all other cases, the result is "unclear".
+        """
         if self.low is None or self.high is None:
             return "unclear"
         beyond = max(self.min_effect, self.noise_floor or 0.0)
@@ -55,7 +60,10 @@ class Effect(msgspec.Struct, frozen=True):
         return "same" if -self.min_effect < self.low <= self.high < self.min_effect else "unclear"
 
     def amount(self, size: float | None, sign: str = "+") -> str:
-        """Format a change or an effect size."""
+        """Format the size of a change, such as "+12.5 %" if relative or "+0.125" if absolute.
+
+        Pass ``sign=""`` to omit the plus sign. Returns "unknown" if ``size`` is None.
+        """
         if size is None:
             return "unknown"
         return f"{size * 100:{sign}.1f} %" if self.relative else f"{size:{sign}.4g}"
@@ -77,9 +85,13 @@ class Effect(msgspec.Struct, frozen=True):
 
 
 class Count(msgspec.Struct, frozen=True):
-    """One count per run, such as the number of errors. None means that the count is unknown.
+    """A counter's value in each control run and each treatment run.
 
-    For an expectation, the count is 1 if the run met it and 0 otherwise.
+    ``what`` names the counter, such as ``send_errors``. A value of None means that the count is
+    unknown.
+
+    The class also records whether each run met the experiment's expectation, using 1 for yes and 0
+    for no.
     """
 
     what: str
@@ -87,7 +99,7 @@ class Count(msgspec.Struct, frozen=True):
     treatment: tuple[int | None, ...]
 
     def appeared(self) -> bool:
-        """Return whether the count is nonzero in some treatment run but in no control run."""
+        """Return whether the counted event occurred in a treatment run but in no control run."""
         return any(self.treatment) and not any(self.control)
 
     def __str__(self) -> str:
@@ -102,12 +114,15 @@ class Count(msgspec.Struct, frozen=True):
 
 
 class Evaluation(msgspec.Struct, frozen=True):
-    """The result of an experiment.
+    """The statistical evaluation of an experiment's runs.
 
-    ``held`` records which runs met the expectation. ``errors`` lists the error counters that rose
-    or are unknown. ``level`` is the part of the significance level (alpha) that this evaluation
-    used. ``more_pairs`` estimates how many more pairs of runs would give a conclusive result, and
-    is None if there is no estimate.
+    Attributes:
+        held: A record of which runs met the expectation.
+        errors: The error counters that rose or are unknown.
+        level: The significance level of this evaluation. An experiment can be evaluated several
+            times, so each evaluation uses only part of the total alpha.
+        more_pairs: The estimated number of additional run pairs needed for a conclusive result, or
+            None if there is no estimate.
     """
 
     outcome: Outcome
@@ -125,5 +140,5 @@ def _title(name: str) -> str:
 
 
 def known(values: Sequence[float | None]) -> list[float]:
-    """Return the values without the unknown ones."""
+    """Return the values that are not None."""
     return [value for value in values if value is not None]

@@ -1,11 +1,12 @@
-"""Reads and writes cases, which are stored in ``cases/<id>/``.
+"""Reads and writes cases. A case is the record of an investigation that needs several runs.
 
-::
+Each case has a directory ``cases/<id>/`` with these contents::
 
-    case.json   the case itself; written atomically
-    evidence/   output of tests and builds, and other evidence
+    case.json   the question, runs and results (written atomically)
+    evidence/   test output, build output and other evidence
 
-Bundles are referred to by id and manifest hash; they and their verdicts never change.
+A case refers to each bundle by its id and manifest hash, and never modifies the bundle's evidence
+or verdict.
 """
 
 from __future__ import annotations
@@ -40,7 +41,10 @@ _ID = re.compile(r"[a-z0-9][a-z0-9-]{0,62}\Z")
 
 
 class Case:
-    """A case on disk. Every change is written before the method returns."""
+    """The record of an investigation, stored in a directory.
+
+    Methods that modify the case save it to disk immediately.
+    """
 
     def __init__(self, directory: Path, document: CaseFile) -> None:
         """Use :meth:`create` or :meth:`load`."""
@@ -51,7 +55,11 @@ class Case:
     def create(
         cls, cases: Path, question: str, request: Subject, case_id: str | None = None
     ) -> Case:
-        """Create a case. The default id is the date and the question. Raises UsageError."""
+        """Create a new case in the directory ``cases``.
+
+        If ``case_id`` is omitted, an id is generated from today's date and the question. Raises
+        UsageError if the given id is invalid.
+        """
         now = utc_now()
         words = re.sub(r"[^a-z0-9]+", "-", question.lower())[:40].strip("-")
         name = f"{now[:10].replace('-', '')}-{words or 'case'}"
@@ -68,11 +76,14 @@ class Case:
 
     @classmethod
     def load(cls, cases: Path, case_id: str) -> Case:
-        """Open a case. Raises UsageError if it can't be read, TamperedError if it was edited.
+        """Load the case with the given id from the directory ``cases``.
 
-        Hashes reveal edits to registrations and bundles, but cannot detect a completely forged
-        case. A case that was not written on this machine is therefore marked as ``foreign``, and
-        its stored options and suggested commands are discarded.
+        A case that was not written on this machine could be forged. Such a case is marked as
+        untrusted (``foreign``), and its stored options and suggested commands are discarded.
+
+        Raises:
+            UsageError: The case does not exist or cannot be read.
+            TamperedError: The case's id or the plan of an experiment was edited.
         """
         path = cases / case_id / NAME
         if not _ID.match(case_id) or not path.is_file():
@@ -127,7 +138,7 @@ class Case:
 
     @property
     def experiments(self) -> tuple[Experiment, ...]:
-        """The case's experiments, in the order of their registration."""
+        """The case's experiments, oldest first."""
         return self.document.experiments
 
     def require_same(self, earlier: object, now: object) -> None:
@@ -139,7 +150,7 @@ class Case:
             )
 
     def save(self, **changes: Any) -> None:
-        """Change fields of the document and write it."""
+        """Update the fields given as keyword arguments, and write case.json."""
         self.document = replace(self.document, **changes)
         encoded = msgspec.json.format(msgspec.json.encode(self.document, order="sorted"), indent=2)
         self.write(self.directory / NAME, encoded + b"\n")
@@ -155,12 +166,19 @@ class Case:
         return self.directory / "evidence" / name
 
     def write_evidence(self, name: str, data: bytes) -> None:
-        """Write an evidence file. Raises UsageError if it or its directory is a link."""
+        """Write a file to the case's ``evidence/`` directory.
+
+        Raises UsageError if the file or the directory is a symbolic link.
+        """
         private_files.directory(self.evidence(name).parent)
         self.write(self.evidence(name), data)
 
     def read_evidence(self, name: str, kind: type[T]) -> T | None:
-        """Read a JSON evidence file; None if there is none. Raises UsageError if it is damaged."""
+        """Read a JSON file from the case's ``evidence/`` directory.
+
+        ``kind`` is the type to decode the JSON into. Returns None if the file does not exist.
+        Raises UsageError if the file is damaged.
+        """
         path = self.evidence(name)
         try:
             data = private_files.read(path, CAP)
@@ -175,23 +193,26 @@ class Case:
         return len(self.experiments)
 
     def change(self, number: int, experiment: Experiment) -> None:
-        """Replace an experiment and save the case. The first experiment has ``number`` 1."""
+        """Replace an experiment and save the case. Experiments are numbered from 1."""
         experiments = list(self.experiments)
         experiments[number - 1] = experiment
         self.save(experiments=tuple(experiments))
 
     def extend(self, number: int, pairs: int) -> None:
-        """Plan more pairs of runs for an experiment. The first experiment has ``number`` 1."""
+        """Add more pairs of runs to an experiment's plan. Experiments are numbered from 1."""
         experiment = self.experiments[number - 1]
         self.change(number, replace(experiment, repeats=experiment.repeats + pairs))
 
     def amend(self, trial: Trial, **changes: Any) -> None:
-        """Change a recorded trial, for example to exclude it, and write it."""
+        """Update fields of a recorded trial and save the case.
+
+        For example, ``case.amend(trial, excluded="The host was busy.")`` excludes a trial.
+        """
         changed = replace(trial, **changes)
         self.save(trials=tuple(changed if each == trial else each for each in self.document.trials))
 
     def compared(self, series: str) -> Comparison | None:
-        """Return the comparison with this series of trials, if it has begun."""
+        """Return the comparison that has the given series id, or None if it has not started."""
         return next((each for each in self.document.comparisons if each.series == series), None)
 
     def compare(self, comparison: Comparison) -> Comparison:
@@ -221,7 +242,10 @@ class Case:
 
     @property
     def control(self) -> BundleRef:
-        """The run that the case's first test started from. Raises UsageError without a test."""
+        """A reference to the original run that the case investigates.
+
+        Raises UsageError if the case has no experiment, call site test or scaling result yet.
+        """
         if self.document.call_site is not None:
             return self.document.call_site.control
         if self.document.growth is not None:
@@ -231,7 +255,10 @@ class Case:
         return self.experiments[0].registration.control
 
     def bundles(self) -> list[BundleRef]:
-        """Return the bundles that the case refers to, without duplicates, in order of last use."""
+        """Return references to all bundles that the case uses.
+
+        Each bundle appears once. The most recently used bundle comes last.
+        """
         references = [each.registration.control for each in self.experiments]
         references += [self.document.call_site.control] if self.document.call_site else []
         references += [run.bundle for trial in self.document.trials for run in trial.runs]
@@ -262,7 +289,10 @@ def _as_untrusted(document: CaseFile) -> CaseFile:
 
 
 def cases(directory: Path) -> list[tuple[str, Case | TriageError]]:
-    """Return (id, case) pairs, newest first. Unreadable cases come last, as (id, error)."""
+    """Load all cases in a directory, and return (id, case) pairs with the newest case first.
+
+    If a case cannot be loaded, its pair contains the exception instead. These pairs come last.
+    """
     found: list[tuple[str, str, Case | TriageError]] = []
     for path in directory.glob(f"*/{NAME}"):
         name = path.parent.name
@@ -280,11 +310,17 @@ def readable(directory: Path) -> list[Case]:
 
 
 def find(directory: Path, case_id: str) -> Case | None:
-    """Return the case with this id, or None if there is none. Raises like :meth:`Case.load`."""
+    """Load the case with the given id, or return None if it does not exist.
+
+    Raises UsageError if the case is unreadable, and TamperedError if it fails an integrity check.
+    """
     return Case.load(directory, case_id) if (directory / case_id / NAME).exists() else None
 
 
 def newest(directory: Path, request: Subject) -> Case | None:
-    """Return the newest trusted case for a request, or None."""
+    """Return the newest case that was started with the same request, or None if there is none.
+
+    Cases that were created elsewhere are untrusted and are ignored.
+    """
     trusted = (case for case in readable(directory) if not case.document.foreign)
     return next((case for case in trusted if case.document.request == request), None)

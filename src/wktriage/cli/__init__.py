@@ -1,1 +1,1 @@
-"""The command line: commands, terminal output, and the glue to Ansible."""
+"""The command-line interface of wktriage, including the code that starts Ansible."""

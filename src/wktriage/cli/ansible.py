@@ -42,12 +42,17 @@ _VARIABLES = {"local_tmp": "ANSIBLE_LOCAL_TEMP", "interpreter_python": "ANSIBLE_
 
 @dataclass(frozen=True)
 class PlaybookOutcome:
-    """The outcome of a playbook: Ansible's exit code, and what its tasks have published.
+    """The result of running a playbook.
 
-    ``rc`` is the exit code of ansible-playbook. ``exit_code`` is the wktriage exit code that a task
-    published last. ``bundle`` is the directory of the run's bundle, ``request`` is the validated
-    request for an attached cluster, and ``answer`` is a verdict or the result of a search. A field
-    is None if no task published it.
+    All fields except ``rc`` are reported by the playbook's tasks. A field is None if no task
+    reported a value for it.
+
+    Attributes:
+        rc: The exit code of the ansible-playbook process.
+        exit_code: The exit code that wktriage should return. The last reported value is used.
+        bundle: The directory that contains the run's evidence.
+        request: The validated options for observing a running cluster.
+        answer: The verdict of a run, or the result of a search.
     """
 
     rc: int
@@ -60,10 +65,13 @@ class PlaybookOutcome:
 def run_playbook(
     playbook: str, options: Sequence[str] = (), *, aside: bool = False
 ) -> PlaybookOutcome:
-    """Run ``ansible-playbook`` with a playbook of the project and these options, and wait for it.
+    """Run one of the project's playbooks and wait for it to finish.
 
-    Ansible writes directly to the terminal. If ``aside`` is true, its output goes to standard
-    error. Ctrl-C and SIGTERM interrupt it. Raises InfraError if Ansible cannot be started.
+    ``options`` are command-line arguments for ``ansible-playbook``. Ansible prints directly to
+    standard output, or to standard error if ``aside`` is true. Ctrl-C and SIGTERM interrupt the
+    playbook.
+
+    Raises InfraError if Ansible cannot be started.
     """
     from ansible_runner.interface import init_command_config  # only these commands need it
 
@@ -147,12 +155,16 @@ def _in_foreground() -> bool:
 
 
 def environment(temporary: str) -> dict[str, str]:
-    """Return the environment for Ansible, which merges the user's settings with the project's.
+    """Return the environment variables for running Ansible.
 
-    Ansible reads only one ansible.cfg, so we let it read the user's file. Project settings that
-    this file does not set are passed as environment variables. The project's collection comes first
-    in the search path, and its output callback is always used. ``temporary`` is the directory for
-    Ansible's temporary files.
+    Ansible reads only one ansible.cfg, but both the user and this project can have such a file.
+    Ansible is therefore given the user's file, and the project's settings are passed as environment
+    variables.
+
+    The user's settings take precedence, with two exceptions. The project's collection always comes
+    first in the search path, and the project's output callback is always used.
+
+    ``temporary`` is the directory for Ansible's temporary files.
     """
     env = dict(os.environ)
     own = PROJECT / "ansible.cfg"

@@ -30,14 +30,21 @@ def _complete_run_name(_context: Any, _parameter: Any, typed: str) -> list[Compl
 
 
 def directory(value: str) -> Path:
-    """Parse an output directory. An empty value is rejected, because it would mean ``.``."""
+    """Convert the value of a directory option to a path.
+
+    An empty string is rejected, because it would silently select the current directory.
+    """
     if not value:
         raise click.BadParameter("must not be empty")
     return Path(value)
 
 
 def moment(value: str) -> float:
-    """Convert a timestamp, or a duration before now such as ``20m``, to Unix seconds."""
+    """Convert the value of a time option to a Unix timestamp.
+
+    The value is either a time such as ``2026-12-24T14:30:00Z``, or a duration such as ``20m``,
+    which means 20 minutes ago.
+    """
     ago = parse_duration(value.removesuffix(" ago"))
     found = parse_time(value) if ago is None else time.time() - ago
     if found is None:
@@ -49,12 +56,20 @@ def moment(value: str) -> float:
 
 
 def evidence_path(name: str) -> Path:
-    """Return the path for a run's name, a file, or - for a pipe. Raises UsageError."""
+    """Convert a command-line argument to the path of the evidence to analyze.
+
+    The argument can be a run name, a path, or ``-`` for standard input. Raises UsageError if the
+    argument matches nothing or is ambiguous.
+    """
     return STDIN if name == "-" else run_path(name)
 
 
 def budget_options(seconds: float = budget.SECONDS) -> Callable[[Any], Any]:
-    """Return a decorator that adds the two options for :func:`within_budget` to a command."""
+    """Return a decorator that adds ``--budget-seconds`` and ``--budget-mb`` to a command.
+
+    The options limit CPU time and memory, and :func:`within_budget` enforces the limits.
+    ``seconds`` is the default limit for CPU time.
+    """
 
     def keep(context: click.Context, parameter: click.Parameter, value: float) -> None:
         context.meta[str(parameter.name)] = value
@@ -76,17 +91,20 @@ def budget_options(seconds: float = budget.SECONDS) -> Callable[[Any], Any]:
 
 
 def within_budget() -> AbstractContextManager[None]:
-    """Enforce the budget of the running command, which must have :func:`budget_options`."""
+    """Return a context manager that enforces the current command's CPU and memory limits.
+
+    The command must be decorated with :func:`budget_options`.
+    """
     given = click.get_current_context().meta
     return budget.enforced(budget.Budget(given["budget_seconds"], given["budget_mb"]))
 
 
 @contextmanager
 def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> Iterator[Path]:
-    """Open the evidence arguments of a command as a bundle, and yield its directory.
+    """Open the given files or directories as one bundle, and yield the bundle's directory.
 
-    If ``paths`` is empty, the latest run is opened. The command's CPU and memory budget applies
-    both to opening the bundle and to the body of the ``with`` statement.
+    If ``paths`` is empty, the latest run is opened. The command's CPU and memory limits apply while
+    the bundle is being opened and throughout the ``with`` block.
     """
     given = paths or [run_path(LATEST)]
     with within_budget(), open_input(given, runs_dir, partial(say, err=True)) as root:
@@ -95,7 +113,10 @@ def bundle_of(paths: Sequence[Path], runs_dir: Path | None = None) -> Iterator[P
 
 @contextmanager
 def reference_bundle(path: Path) -> Iterator[Path]:
-    """Open the value of --reference as a bundle. Raises UsageError if it cannot be opened."""
+    """Open the run that the user passed to ``--reference``, and yield its bundle directory.
+
+    Raises UsageError if the run cannot be opened.
+    """
     with ExitStack() as stack:
         try:
             root = stack.enter_context(open_input([path], say=partial(say, err=True)))

@@ -1,4 +1,4 @@
-"""The ``wktriage`` command. Errors are printed as one line, with an exit code."""
+"""The entry point of ``wktriage``, which turns exceptions into short messages and exit codes."""
 
 from __future__ import annotations
 
@@ -37,9 +37,11 @@ def group() -> None:
 
 
 def unexpected(exc: Exception) -> str:
-    """Return the message for an unexpected exception: a full disk, or a bug in this program.
+    """Return the error message to show for an unexpected exception.
 
-    With WKTRIAGE_DEBUG set, it includes the traceback.
+    If the disk is full, the message asks the user to free some space. Any other exception is
+    reported as a bug. If the environment variable WKTRIAGE_DEBUG is set, the full traceback is
+    returned instead.
     """
     if os.environ.get(DEBUG):
         return "".join(traceback.format_exception(exc))
@@ -56,7 +58,11 @@ def unexpected(exc: Exception) -> str:
 
 
 def main(command: click.Command = group, name: str = "wktriage") -> NoReturn:
-    """Run the command; an error is one line on stderr, never a traceback."""
+    """Run a Click command, and exit the process with the command's exit code.
+
+    Errors are printed to standard error as short messages. Set WKTRIAGE_DEBUG to see the traceback
+    of an unexpected exception.
+    """
     ensure_home_and_user()
     collect_rarely()
     try:

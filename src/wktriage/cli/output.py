@@ -1,4 +1,4 @@
-"""Prints text after removing terminal escape sequences, which evidence may contain."""
+"""Prints text safely, so that escape sequences in the evidence cannot control the terminal."""
 
 from __future__ import annotations
 
@@ -8,5 +8,5 @@ from wktriage.core.terminal import visible
 
 
 def say(text: str, *, err: bool = False, nl: bool = True) -> None:
-    """Print a text with its control characters made visible."""
+    """Print text, escaping any control characters that the terminal would otherwise interpret."""
     click.echo(visible(text), err=err, nl=nl)

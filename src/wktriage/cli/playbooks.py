@@ -24,9 +24,11 @@ from wktriage.request.verification import FAULTS
 def run_to_end(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> PlaybookOutcome:
     """Run a playbook and return its outcome.
 
-    ``options`` are the arguments that :func:`playbook_command` collected, and ``own`` contains
-    additional extra vars. After Ctrl-C, the function waits for the bundle of the interrupted run
-    and raises ``click.exceptions.Exit`` with code 130.
+    ``options`` contains the command-line options that :func:`playbook_command` collected. Any other
+    keyword arguments are passed to Ansible as extra vars.
+
+    If the user presses Ctrl-C, the function waits until the evidence collected so far is saved. It
+    then raises ``click.exceptions.Exit`` with code 130.
     """
     if options.get("attach") and options.get("inventory"):
         raise UsageError("--attach and -i both select a cluster. Use only one of them.")
@@ -61,7 +63,10 @@ def _finish_interrupted(latest: Path) -> None:
 
 
 def run_to_answer(playbook: str, options: Mapping[str, Sequence[str]], **own: str) -> int:
-    """Run a playbook, and return the exit code that its plugins set."""
+    """Run a playbook, and return the exit code for the wktriage command.
+
+    If the user passed ``--json``, the playbook's result is also printed as JSON.
+    """
     ended = run_to_end(playbook, options, **own)
     if _wants_json(options) and ended.answer is not None:
         say(json.dumps(ended.answer, indent=2, sort_keys=True, ensure_ascii=False))
@@ -73,9 +78,12 @@ def _wants_json(options: Mapping[str, Sequence[str]]) -> bool:
 
 
 def code_of(ended: PlaybookOutcome) -> int:
-    """Return the exit code that a playbook has published; never 0 if it failed.
+    """Return the wktriage exit code for a finished playbook.
 
-    Raises UsageError if the playbook succeeded without publishing an exit code.
+    The playbook's tasks normally report the exit code. If Ansible failed and no task reported a
+    nonzero code, the result is 6 (infrastructure error).
+
+    Raises UsageError if Ansible succeeded but no task reported a code.
     """
     if ended.exit_code is None and not ended.rc:
         raise UsageError(answers.MISSING)
@@ -208,7 +216,11 @@ def _variable(_context: click.Context, option: click.Parameter, value: object) -
 
 
 def variable_option(name: str, **attributes: Any) -> click.Option:
-    """Return the option ``--some-name``, which does the same as ``-e some_name=``."""
+    """Create a Click option that sets the Ansible variable with the given name.
+
+    For example, the name "data_root" creates the option ``--data-root DIR``, which is equivalent to
+    ``-e data_root=DIR``.
+    """
     return click.Option([option_of(name)], callback=_variable, **attributes)
 
 
@@ -230,7 +242,7 @@ _NODE_ENV = click.Option(
 
 
 def run_options(names: Iterable[str]) -> list[click.Option]:
-    """Return the options for these variables of a run."""
+    """Create a Click option for each named run variable, such as "scenario" or "duration"."""
     return [
         _NODE_ENV
         if name == _NODE_ENV.name
@@ -253,10 +265,13 @@ _ANSIBLE_OPTIONS = (
 
 
 def playbook_command(*own: click.Option) -> Callable[[Callable[..., int]], click.Command]:
-    """Return a decorator that creates a command with ``own`` and the Ansible options.
+    """Return a decorator that turns a function into a Click command for running a playbook.
 
-    The decorated function receives each option as a keyword argument whose value is a list of
-    ansible-playbook arguments. It should pass them to :func:`run_to_end`.
+    The command accepts the options that you pass here, plus common Ansible options such as ``-i``.
+
+    The decorated function receives one keyword argument per option. Each value is a list of
+    ansible-playbook arguments, such as ``["--limit", "node1"]``. Pass the dictionary of keyword
+    arguments to :func:`run_to_end`.
     """
 
     def decorate(function: Callable[..., int]) -> click.Command:

@@ -1,4 +1,9 @@
-"""The client's process: ``python -m wktriage.client WORK_DIRECTORY``. See ``control.py``."""
+"""Runs the verifying client as a separate process.
+
+Usage: ``python -m wktriage.client WORK_DIRECTORY``
+
+The process is normally started and stopped by ``control.py``.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +37,11 @@ ROUNDS_BEFORE_REPLACEMENT = 5
 
 
 async def record(files: ClientProcess) -> str | None:
-    """Run the client and write its history. Return why it gave up, or None if it completed."""
+    """Run the verifying client, and write everything it sends and receives to the history file.
+
+    Returns:
+        None on success, or an error message if the client had to stop early.
+    """
     spec = msgspec.json.decode(files.spec.read_bytes(), type=ClientSpec)
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(PARALLEL_REQUESTS))
     with files.history.open("wb") as file, ExitStack() as tunnels:

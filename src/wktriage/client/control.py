@@ -1,6 +1,6 @@
-"""Starts and stops the client's process, which runs in the background across several tasks.
+"""Starts and stops the verifying client, which runs in the background during an Ansible playbook.
 
-The tasks of a playbook and the client communicate through files in the run's work directory.
+The playbook communicates with the client through files in the run's work directory.
 """
 
 from __future__ import annotations
@@ -27,10 +27,13 @@ START_SECONDS, FINISH_SECONDS, ABORT_SECONDS = 60.0, 90.0, 5.0
 
 
 class ClientSpec(Declared, frozen=True):
-    """What the client needs besides the plan. It ends when the process ``playbook_pid`` does.
+    """The settings that the verifying client needs to connect to a cluster.
 
-    ``ssh`` has the login command of each remote host, and ``gateways`` the user's ``host:port``
-    by node id.
+    Attributes:
+        nodes: The nodes of the cluster.
+        playbook_pid: The process id of the playbook. The client exits when the playbook exits.
+        ssh: Maps each remote host to its SSH login command.
+        gateways: Maps node ids to gateway addresses (``host:port``) that the user has configured.
     """
 
     nodes: tuple[Node, ...]
@@ -40,12 +43,16 @@ class ClientSpec(Declared, frozen=True):
 
 
 class ClientProcess:
-    """The verifying client of the run that has this work directory.
+    """Controls the background process of the verifying client.
 
-    The playbook creates the file ``fault_over`` after the last step of a fault, ``finishing`` to
-    ask for the final reads, and ``aborting`` to end the client at once. The client creates
-    ``sending`` when its users are connected, and ``recovery_over`` when the cluster has recovered
-    or has missed the limit.
+    The playbook and the client notify each other by creating files in the work directory.
+
+    Attributes:
+        fault_over: Created by the playbook when fault injection has ended.
+        finishing: Created by the playbook to make the client read the stored messages and exit.
+        aborting: Created by the playbook to make the client exit immediately.
+        sending: Created by the client when its users are connected.
+        recovery_over: Created by the client when it stops waiting for the cluster to recover.
     """
 
     def __init__(self, work: Path) -> None:
@@ -60,7 +67,10 @@ class ClientProcess:
         self.sending, self.recovery_over = directory / "sending", directory / "recovery-over"
 
     def write_plan(self, options: ClientOptions) -> None:
-        """Record what was requested. From then on, a verdict without a history cannot pass."""
+        """Save the requested verification options to the plan file.
+
+        Once this file exists, the run can only pass if the client also records a message history.
+        """
         plan = events.ClientPlan(
             fault=options.fault,
             recovery_limit_seconds=options.recovery_limit,
@@ -69,7 +79,10 @@ class ClientProcess:
         write_object(self.plan, plan.as_dict())
 
     def start(self, spec: ClientSpec) -> None:
-        """Start the client, and wait until it sends messages or has given up."""
+        """Start the client process, and wait until it begins to send messages or exits.
+
+        If the client is not sending after ``START_SECONDS``, it is told to abort.
+        """
         write_object(self.spec, spec.as_dict())
         # Without -P, Python would import from the current directory, which may be a stranger's.
         command = [sys.executable, "-P", "-m", "wktriage.client", str(self.work)]
@@ -93,34 +106,45 @@ class ClientProcess:
         return is_locked(str(self.log))
 
     def observed_until(self) -> float | None:
-        """Return when the client stopped waiting for a recovery (epoch seconds), or None."""
+        """Return the Unix time at which the client stopped waiting for the cluster to recover.
+
+        The result is None if the client is still waiting. If the client exited without recording
+        the time, the current time is returned.
+        """
         if self.recovery_over.exists():
             return self.recovery_over.stat().st_mtime
         return None if self.is_running() else time.time()
 
     def finish(self, recovery_seconds: float) -> None:
-        """Let the client complete its history. It may first wait so long for a recovery."""
+        """Ask the client to complete its checks, and wait for it to exit.
+
+        The timeout is ``FINISH_SECONDS`` plus ``recovery_seconds``, which gives the cluster time to
+        recover from a fault. After the timeout, the client is told to abort.
+        """
         self.finishing.touch()
         self._wait(recovery_seconds + FINISH_SECONDS)
         self.abort()
 
     def abort(self) -> None:
-        """End the client without the final reads, if it is running."""
+        """Ask the client to skip its remaining checks and exit, and wait up to five seconds."""
         if self.is_running():
             self.aborting.touch()
             self._wait(ABORT_SECONDS)
 
     def problem(self) -> str:
-        """Return the last line of the client's output, which says why it gave up."""
+        """Return the client's error message, which is the last line of its output."""
         return self.log.read_text(errors="replace").strip().rpartition("\n")[2]
 
     def add_fault_event(self, event: events.FaultEvent) -> None:
-        """Record a step of the fault. The tasks of several hosts may call this at the same time."""
+        """Append a fault injection event, such as killing a node, to the fault log.
+
+        Several processes can safely call this method at the same time.
+        """
         with self.faults.open("ab", buffering=0) as file:
             file.write(msgspec.json.encode(event) + b"\n")
 
     def fault_events(self) -> list[events.FaultEvent]:
-        """Return the steps of the fault so far."""
+        """Return the fault injection events that have been recorded so far."""
         lines = self.faults.read_bytes() if self.faults.exists() else b""
         return msgspec.json.Decoder(events.FaultEvent).decode_lines(lines)
 

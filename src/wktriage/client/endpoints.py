@@ -1,4 +1,4 @@
-"""Reaches the HTTP API and the gateway of each node, directly or through an SSH tunnel."""
+"""Connects to each node's HTTP API and gateway, either directly or through an SSH tunnel."""
 
 from __future__ import annotations
 
@@ -28,7 +28,10 @@ _UNIX = "unix:"
 
 @dataclass(frozen=True)
 class Endpoint:
-    """A node as the client reaches it. Each address is a URL, or ``unix:PATH`` for a tunnel."""
+    """The addresses of a node's HTTP API and gateway.
+
+    An address is a URL for a direct connection, or ``unix:PATH`` for an SSH tunnel.
+    """
 
     name: str
     id: int
@@ -36,7 +39,11 @@ class Endpoint:
     gateway: str
 
     async def post(self, path: str, document: Mapping[str, Any]) -> bytes:
-        """Send JSON to the API, and return the body of its answer. Raises http.RequestError."""
+        """Post a JSON document to the node's HTTP API, and return the response body.
+
+        Raises:
+            http.RequestError: The request failed, or the response status was not 200.
+        """
         request = json.dumps(document).encode()
         status, body = await asyncio.to_thread(
             http.get, self.api, path, REQUEST_SECONDS, limits.FILE_BYTES, post=request
@@ -46,17 +53,25 @@ class Endpoint:
         return body
 
     async def connect(self) -> Session:
-        """Open a connection to the gateway. Raises OSError."""
+        """Open a connection to the node's gateway, or raise OSError if that fails."""
         if self.gateway.startswith(_UNIX):
             return Session(*await asyncio.open_unix_connection(self.gateway.removeprefix(_UNIX)))
         return Session(*await asyncio.open_connection(*_host_and_port(self.gateway)))
 
 
 def locate(node: Node, gateway: str | None, ssh: Sequence[str], tunnels: ExitStack) -> Endpoint:
-    """Return how to reach a node. Raises http.RequestError, OSError or ValueError.
+    """Find the addresses of a node's API and gateway, and open SSH tunnels if necessary.
 
-    ``gateway`` is the ``host:port`` that the user has set, if any. ``ssh`` is the command that logs
-    in to the node's host, and is empty for the controller. Closing ``tunnels`` ends the tunnels.
+    Args:
+        node: The node to connect to.
+        gateway: The gateway address as ``host:port``, or None to detect it.
+        ssh: The SSH command that logs in to the node's host. It is empty for the local machine.
+        tunnels: The exit stack that will close the tunnels.
+
+    Raises:
+        http.RequestError: The request for the gateway address failed.
+        OSError: A tunnel could not be opened.
+        ValueError: The node has no valid gateway address.
     """
     api = _reach(node.api_url, ssh, tunnels)
     gateway = gateway or _gateway_of(node, api)

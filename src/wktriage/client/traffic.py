@@ -1,7 +1,9 @@
-"""What the verifying client does: create users and channels, send messages, and read them back.
+"""Generates the traffic of the verifying client.
 
-The schedule is open-loop: a message is due at its time whether or not earlier messages were
-answered, so a stall cannot hide itself (this avoids coordinated omission).
+The client creates users and channels, sends messages, and finally reads the stored messages back.
+
+Messages are sent on a fixed schedule, without waiting for earlier responses. Otherwise, the client
+would send less while the server is stalled, and would underreport the stall (coordinated omission).
 """
 
 from __future__ import annotations
@@ -63,7 +65,10 @@ class Conversation:
     senders: Sequence[User]
 
     def id_for(self, user: User) -> str:
-        """Return the id by which a member addresses the channel."""
+        """Return the channel id that a user needs to send messages to this conversation.
+
+        For a group, the id is the group name. For a person channel, it is the other user's id.
+        """
         if self.type == wkproto.GROUP:
             return self.name
         return next(other.uid for other in self.senders if other is not user)
@@ -81,9 +86,12 @@ class _Page(msgspec.Struct):
 
 
 class ClientTraffic:
-    """The users and channels of one run. Background work runs in ``tasks`` until :meth:`close`.
+    """Manages the users, channels and messages of the verifying client.
 
-    Repeats of acknowledged messages wait until ``may_repeat`` is set.
+    Connections and sends run in the given task group until you call :meth:`close`.
+
+    To test deduplication, the client resends some messages that were already acknowledged. It only
+    starts doing so after you set the ``may_repeat`` event.
     """
 
     def __init__(
@@ -109,7 +117,11 @@ class ClientTraffic:
         self._outstanding: set[asyncio.Task[None]] = set()
 
     async def start(self) -> None:
-        """Create the users and channels, connect, and start sending. Raises InfraError."""
+        """Create the users and channels, connect the users, and start sending messages.
+
+        Raises:
+            InfraError: A user or channel could not be created, or a user could not connect.
+        """
         await asyncio.gather(*map(self._register, self._users + self._late_users))
         await asyncio.gather(*map(self._create_group, range(GROUPS)))
         for number in range(PERSON_CHANNELS):
@@ -128,11 +140,16 @@ class ClientTraffic:
         self._spawn(self._scheduled, self._follow_schedule())
 
     async def replace_members(self) -> None:
-        """Replace one member of each group, through the APIs of the nodes in turn."""
+        """Replace one member of each group, spreading the API requests across the nodes."""
         await asyncio.gather(*map(self._replace, self._replacements, itertools.cycle(self._nodes)))
 
     async def finish(self, deadline_seconds: float) -> None:
-        """Stop sending, wait for deliveries, and read all channels before and after barriers."""
+        """Stop sending, wait for pending deliveries, and read the stored messages from every node.
+
+        After a first read, the client sends marker messages (barriers) to each channel and reads it
+        again. A response that contains a marker is up to date, so replication lag is not mistaken
+        for message loss.
+        """
         _cancel(self._scheduled)
         if self._outstanding:
             await asyncio.wait(self._outstanding, timeout=ANSWER_SECONDS)
@@ -141,9 +158,10 @@ class ClientTraffic:
         await asyncio.gather(*map(self._read_back, self._channels))
 
     async def failed_logins(self) -> dict[str, str]:
-        """Log in a new user on each node, and return the errors by node.
+        """Try a new login on every node, and map each node that fails to its error message.
 
-        The other users leave a failed node for good, so they cannot tell whether it works again.
+        This shows whether a failed node works again. The existing users cannot show that, because
+        they have moved to other nodes.
         """
         logins = {user.nodes[0].name: user.try_login() for user in self._late_users}
         errors = await asyncio.gather(*logins.values())

@@ -1,4 +1,7 @@
-"""A user who stays connected and retries like an app, and the history that all users write."""
+"""Simulates chat users and records the messages that they send and receive.
+
+Like a real app, each user reconnects after a failure and retries unacknowledged messages.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +39,7 @@ MAX_TEXT = 200
 
 
 class HistoryWriter:
-    """The events so far. Each event is also written to a file as one line of JSON."""
+    """Records the verifying client's events in memory and in a JSON Lines file."""
 
     def __init__(self, file: BinaryIO) -> None:
         self.events: list[events.Event] = []
@@ -50,9 +53,11 @@ class HistoryWriter:
         return round(self._epoch + time.monotonic(), 4)
 
     def add(self, event: events.Event) -> None:
-        """Record an event. A payload that this client did not send is replaced by its length.
+        """Append an event to the history.
 
-        On an attached cluster, a message that reaches the wrong receiver may be a real user's.
+        If a payload was not sent by this client, only its length is recorded. This protects the
+        privacy of real users if a production cluster delivers their messages to this client by
+        mistake.
         """
         if isinstance(event, events.Send):
             self._own_payloads.add(event.payload)
@@ -69,13 +74,19 @@ class HistoryWriter:
 
 
 def person_channel(one: str, other: str) -> str:
-    """Return the history's name for the channel between two users."""
+    """Return a name for the channel between two users, such as "alice+bob".
+
+    The order of the arguments does not matter.
+    """
     return "+".join(sorted((one, other)))
 
 
 @dataclass
 class OutgoingMessage:
-    """A message to send. ``attempt_over`` is set when it is answered or its connection is lost."""
+    """A message that a simulated user is trying to send.
+
+    The ``attempt_over`` event is set when the server responds or the connection is lost.
+    """
 
     name: str
     channel_id: str
@@ -93,10 +104,17 @@ class _Connection:
 
 
 class User:
-    """A user who connects to the first of ``nodes``, and to the next one after each failure.
+    """A simulated chat user who switches to the next node whenever a connection fails.
 
-    ``phase`` (0 to 1) is the share of the heartbeat interval before the first heartbeat. It spreads
-    the heartbeats of users who connect together. ``problem`` says why the last connection failed.
+    Args:
+        uid: The user id.
+        nodes: The nodes to connect to, in the order in which they are tried.
+        phase: The delay before the first heartbeat, as a fraction of the heartbeat interval.
+            Different values prevent users from sending their heartbeats at the same time.
+        history: The writer that records the user's events.
+
+    Attributes:
+        problem: The most recent connection error.
     """
 
     def __init__(
@@ -110,7 +128,10 @@ class User:
         self._connection: _Connection | None = None
 
     async def stay_connected(self) -> None:
-        """Receive messages until the task is cancelled; reconnect with exponential backoff."""
+        """Connect and receive messages until the task is cancelled.
+
+        If the connection fails, the user reconnects to the next node with exponential backoff.
+        """
         pause = FIRST_RECONNECT_SECONDS
         for node in itertools.cycle(self.nodes):
             try:
@@ -127,7 +148,11 @@ class User:
             pause = min(2 * pause, MAX_RECONNECT_SECONDS)
 
     async def try_login(self) -> str | None:
-        """Log in on the first node and disconnect. Return the error, or None if it succeeded."""
+        """Test a login on the user's first node, and then disconnect.
+
+        Returns:
+            None if the login succeeded, and otherwise the error message.
+        """
         try:
             async with asyncio.timeout(ANSWER_SECONDS):
                 with closing(await self.nodes[0].connect()) as session:
@@ -137,7 +162,7 @@ class User:
         return None
 
     async def send(self, message: OutgoingMessage) -> None:
-        """Send a message until it is acknowledged or the retries are used up."""
+        """Send a message, and retry up to three times if the server does not acknowledge it."""
         await self.attempt(message)
         for pause in RETRY_PAUSES:
             if not message.acknowledged:
@@ -147,7 +172,11 @@ class User:
                 await self.attempt(message)
 
     async def attempt(self, message: OutgoingMessage) -> None:
-        """Write a message once and wait for the answer, for at most ANSWER_SECONDS in total."""
+        """Send a message once, and wait for the server's response.
+
+        The method gives up silently after ``ANSWER_SECONDS``. Check ``message.acknowledged`` for
+        the outcome.
+        """
         with suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_SECONDS):
                 while (connection := self._connection) is None:

@@ -1,7 +1,7 @@
 """The client side of WKProto version 6, WuKongIM's binary protocol.
 
-A frame is one byte with its type and flags, the length of its body as a base-128 varint, and the
-body. PING and PONG consist of the first byte only. Integers are big-endian, and a string is
+The first byte of a frame contains its type and flags. The body length follows as a base-128 varint,
+and then the body. PING and PONG have only the first byte. Integers are big-endian, and a string is
 preceded by its length in two bytes. The reference is ``pkg/protocol`` in WuKongIM.
 
 >>> frame(Type.RECVACK, bytes(300))[:3].hex(" ")
@@ -56,7 +56,13 @@ class ProtocolError(ConnectionError):
 
 
 class SendAck(NamedTuple):
-    """The answer to the SEND frame that had this ``client_seq``."""
+    """The server's response to a SEND frame.
+
+    Attributes:
+        client_seq: The sequence number that the client gave to the SEND frame.
+        seq: The sequence number that the server gave to the message in its channel.
+        reason: The result code, which is ``SUCCESS`` if the message was accepted.
+    """
 
     client_seq: int
     seq: int
@@ -64,7 +70,10 @@ class SendAck(NamedTuple):
 
 
 class Received(NamedTuple):
-    """A delivered message. The ``channel_id`` of a person channel is the other user."""
+    """A message that the server delivered to this client.
+
+    For a person-to-person message, ``channel_id`` is the id of the other user.
+    """
 
     sender: str
     channel_id: str
@@ -75,14 +84,17 @@ class Received(NamedTuple):
 
 
 class Body(io.BytesIO):
-    """The body of a frame. Its methods raise ProtocolError if it ends within a field."""
+    """Reads fields from the body of a WKProto frame.
+
+    Reading a truncated field raises ProtocolError.
+    """
 
     def integer(self, size: int) -> int:
         """Read an unsigned integer of ``size`` bytes."""
         return int.from_bytes(self._exactly(size))
 
     def string(self) -> str:
-        """Read a string."""
+        """Read a UTF-8 string that has a two-byte length prefix."""
         return self._exactly(self.integer(2)).decode(errors="replace")
 
     def _exactly(self, size: int) -> bytes:
@@ -92,12 +104,12 @@ class Body(io.BytesIO):
 
 
 def strings(*values: str) -> bytes:
-    """Encode consecutive string fields."""
+    """Encode each string as UTF-8 with a two-byte length prefix, and concatenate the results."""
     return b"".join(len(data).to_bytes(2) + data for data in map(str.encode, values))
 
 
 def frame(kind: Type, *fields: bytes) -> bytes:
-    """Encode a frame without flags."""
+    """Build a WKProto frame from its type and its encoded fields. No flags are set."""
     body, header = b"".join(fields), [kind << 4]
     remaining = len(body)
     while remaining:
@@ -107,7 +119,11 @@ def frame(kind: Type, *fields: bytes) -> bytes:
 
 
 async def read_frame(reader: asyncio.StreamReader) -> tuple[int, int, Body]:
-    """Return the type, the flags and the body of the next frame. Raises OSError."""
+    """Read the next frame from the stream, and return ``(type, flags, body)``.
+
+    Raises:
+        OSError: The connection was lost, or the frame is too large.
+    """
     try:
         kind, flags = divmod(ord(await reader.readexactly(1)), 0x10)
         if kind in (Type.PING, Type.PONG):
@@ -124,7 +140,7 @@ async def read_frame(reader: asyncio.StreamReader) -> tuple[int, int, Body]:
 
 
 def public_key(key: X25519PrivateKey) -> str:
-    """Return the public part of a key as it is written in CONNECT and CONNACK."""
+    """Return the Base64-encoded public key for the login handshake."""
     return b64encode(key.public_key().public_bytes_raw()).decode()
 
 
@@ -133,7 +149,11 @@ def _md5(data: bytes) -> str:
 
 
 class Encryption:
-    """AES-128-CBC with a key from an X25519 exchange. Raises ValueError for invalid input."""
+    """Encrypts and decrypts message payloads with AES-128-CBC.
+
+    The key is derived from an X25519 key exchange. An invalid key, salt or ciphertext raises
+    ValueError.
+    """
 
     def __init__(self, own_key: X25519PrivateKey, peer_key: str, salt: str) -> None:
         shared = own_key.exchange(X25519PublicKey.from_public_bytes(b64decode(peer_key)))
@@ -141,12 +161,12 @@ class Encryption:
         self._cipher = Cipher(algorithms.AES(key.encode()), modes.CBC(salt.encode()))
 
     def encrypt(self, data: bytes) -> bytes:
-        """Return the ciphertext in Base64."""
+        """Encrypt the data, and return the Base64-encoded ciphertext."""
         padder = PKCS7(128).padder()
         return b64encode(self._cipher.encryptor().update(padder.update(data) + padder.finalize()))
 
     def decrypt(self, data: bytes) -> bytes:
-        """Return the plaintext of a ciphertext in Base64."""
+        """Decrypt a Base64-encoded ciphertext, and return the plaintext."""
         unpadder = PKCS7(128).unpadder()
         padded = self._cipher.decryptor().update(b64decode(data))
         return unpadder.update(padded) + unpadder.finalize()
@@ -162,7 +182,11 @@ class Session:
         self._pong = asyncio.Event()
 
     async def log_in(self, uid: str, token: str) -> int:
-        """Authenticate, and return the id of the node that answered. Raises OSError."""
+        """Log in, and return the id of the node that accepted the login.
+
+        Raises:
+            OSError: The connection or the handshake failed, or the server refused the login.
+        """
         key = X25519PrivateKey.generate()
         self._write(
             Type.CONNECT,
@@ -188,7 +212,10 @@ class Session:
         return body.integer(8)
 
     def send(self, client_msg_no: str, channel_id: str, channel_type: int, payload: bytes) -> int:
-        """Write a message, and return the ``client_seq`` that its SendAck will have."""
+        """Send a message without waiting for the response, and return its client sequence number.
+
+        The server's response carries the same number in ``SendAck.client_seq``.
+        """
         self._client_seq += 1
         signature = ""
         if self._encryption:
@@ -207,13 +234,22 @@ class Session:
         return self._client_seq
 
     async def ping(self) -> None:
-        """Send a heartbeat, and wait until :meth:`receive` has read the answer."""
+        """Send a PING frame, and wait for the server's PONG.
+
+        Another task must be running :meth:`receive`, because that method reads the PONG.
+        """
         self._pong.clear()
         self._write(Type.PING)
         await self._pong.wait()
 
     async def receive(self) -> SendAck | Received:
-        """Return the next answer or message, and acknowledge a message. Raises OSError."""
+        """Wait for the next send acknowledgement or incoming message, and return it.
+
+        Incoming messages are acknowledged automatically.
+
+        Raises:
+            OSError: The connection was closed, or the server sent an invalid frame.
+        """
         while True:
             kind, _, body = await read_frame(self._reader)
             if kind == Type.SENDACK:
@@ -227,7 +263,7 @@ class Session:
                 raise ProtocolError(f"the server disconnected with reason code {body.integer(1)}")
 
     def close(self) -> None:
-        """Close the connection without waiting for a server that may hang."""
+        """Close the connection immediately, without waiting for the server."""
         self._writer.transport.abort()
 
     def _accept(self, body: Body) -> Received:

@@ -1,8 +1,9 @@
-"""Limits the CPU time and the memory that a command spends on evidence.
+"""Limits the CPU time and the memory that a command uses to process evidence.
 
-Readers ask a :class:`Budget` before they read more, so that large evidence still gets a partial
-verdict. :func:`enforced` measures the process itself and stops any step that does not ask, such as
-unpacking, redaction or a comparison.
+There are two mechanisms. File readers check a :class:`Budget` and stop early when it runs out, so
+that a large bundle still gets a partial verdict. In addition, :func:`enforced` monitors the whole
+process. It aborts steps that never check the budget, such as unpacking and redaction, if they
+exceed the limits.
 """
 
 from __future__ import annotations
@@ -37,10 +38,11 @@ _ENFORCED: ContextVar[Budget | None] = ContextVar("enforced_budget", default=Non
 
 
 class Budget:
-    """CPU time and memory for one bundle, and what was skipped when they ran out.
+    """Tracks the CPU time and memory that are available for analyzing one bundle.
 
-    Time is CPU time, so that other load on the machine can't change a verdict. Memory is an
-    estimate of what the readers keep, in bytes.
+    The time limit applies to CPU time instead of elapsed time, so that background load cannot
+    change a verdict. Memory usage is based on the estimates that callers pass to :meth:`keep`. When
+    a limit is reached, the budget records where reading stopped.
     """
 
     def __init__(
@@ -59,9 +61,10 @@ class Budget:
         self.left_out: dict[str, str] = {}
 
     def out_of_time(self, what: str) -> bool:
-        """Return whether the CPU budget is used up.
+        """Return whether the CPU time budget is used up.
 
-        If so, record ``what`` as the place where reading stopped.
+        The ``what`` argument names the file that is being read. If time has run out, this name is
+        saved to tell the user where reading stopped.
         """
         if self._clock() <= self._until:
             return False
@@ -71,9 +74,14 @@ class Budget:
         return True
 
     def keep(self, what: str, kept: float) -> bool:
-        """Return whether ``kept`` bytes of ``what`` fit into the budget, and count them if so.
+        """Try to reserve memory for a file's data, and return whether the budget had enough room.
 
-        A file that is read twice counts once, with its larger size.
+        Repeated reservations for the same file are not added up. Only the largest reservation
+        counts.
+
+        Args:
+            what: The name of the file.
+            kept: The estimated memory for the file's data, in bytes.
         """
         grown = self._total + max(0.0, kept - self._kept.get(what, 0.0))
         if grown - self._total > self.bytes_left:
@@ -88,7 +96,7 @@ class Budget:
 
     @property
     def bytes_left(self) -> float:
-        """The bytes that readers may still keep."""
+        """The remaining memory budget in bytes."""
         return 0.0 if self.nearly_full else self.megabytes * _MB - self._total
 
     def statements(self) -> list[str]:
@@ -109,9 +117,12 @@ class _Overrun(BaseException):
 
 @contextmanager
 def enforced(budget: Budget) -> Iterator[None]:
-    """Stop the block if it exceeds the budget, whatever it is doing. Only for the main thread.
+    """Abort the ``with`` block if the process exceeds its CPU time or memory budget.
 
-    Raises BudgetError, which names the limit and the option that raises it.
+    This context manager uses a signal handler, so it works only in the main thread.
+
+    Raises:
+        BudgetError: A limit was exceeded. The message tells the user how to increase the limit.
     """
     memory = f"{budget.megabytes:g} MB of memory", "--budget-mb"
     deadline = time.process_time() + (1 + GRACE_SHARE) * budget.seconds + GRACE_SECONDS

@@ -1,7 +1,8 @@
-"""Cleans up after a block of code, even if this process is killed inside it.
+"""Runs cleanup commands even if the current process is killed.
 
-On Ctrl-C, Ansible kills the process of a task, and no ``finally`` runs. So the cleanup is left to a
-shell that waits for a pipe to close, which happens however this process ends.
+On Ctrl-C, Ansible kills the process of a task, so ``finally`` blocks do not run. This module
+therefore starts a separate shell that waits on a pipe. When the process dies, the operating system
+closes the pipe, and the shell runs the cleanup commands.
 """
 
 from __future__ import annotations
@@ -23,10 +24,13 @@ _OUTER_PIPES: ContextVar[tuple[int, ...]] = ContextVar("outer_pipes", default=()
 
 @contextmanager
 def afterwards(script: str, *arguments: str | Path) -> Iterator[int]:
-    """Run a shell script when the block or this process ends; yield the shell's process group.
+    """Run a cleanup shell script when the ``with`` block exits or this process dies.
 
-    The arguments are ``$1``, ``$2`` and so on. Scripts of nested blocks run from the inside out.
-    Their errors are ignored.
+    The script receives the arguments as ``$1``, ``$2`` and so on. Errors in the script are ignored.
+    If blocks are nested, the innermost script runs first.
+
+    Yields:
+        The process group id of the shell that will run the script.
     """
     reader, writer = os.pipe()
     outer = _OUTER_PIPES.get()
@@ -49,16 +53,19 @@ def afterwards(script: str, *arguments: str | Path) -> Iterator[int]:
 
 
 def process_group() -> AbstractContextManager[int]:
-    """Yield a new process group, whose processes are killed when the block or this process ends."""
+    """Return a context manager that creates a process group and yields the group's id.
+
+    All processes in the group are killed when the ``with`` block exits or this process dies.
+    """
     return afterwards("kill -s KILL 0")
 
 
 def signal_after_parent(parent: int, number: signal.Signals) -> None:
-    """Arrange for this process to receive a signal when its parent, with pid ``parent``, exits.
+    """Arrange for this process to receive a signal when its parent process exits.
 
-    If the parent has already exited, the signal is raised immediately. A later exit is detected
-    only on Linux (PR_SET_PDEATHSIG). That setting survives ``exec`` and is not inherited by
-    children.
+    ``parent`` is the process id of the parent. If the parent has already exited, the signal is
+    raised immediately. Detecting a later exit requires PR_SET_PDEATHSIG, which is available only on
+    Linux. The request stays active after ``exec``, but child processes do not inherit it.
     """
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, int(number))

@@ -60,17 +60,22 @@ def name(text: object, placeholder: str) -> str:
 
 
 def line(*words: str, **variables: object) -> str:
-    """Return a shell-quoted command line.
+    """Build a shell-quoted command line from words and options.
 
-    For example, ``line("wktriage", "experiment", proposal=1)`` returns ``wktriage experiment
-    --proposal 1``. The ``words`` must be trusted, so pass any text from evidence through
-    :func:`name` first. The ``variables`` may be untrusted, and are formatted by :func:`options`.
+    For example, ``line("wktriage", "experiment", proposal=1)`` returns "wktriage experiment
+    --proposal 1".
+
+    Unsafe values in keyword arguments are replaced by placeholders. Positional arguments are only
+    quoted, so sanitize untrusted text with :func:`name` first.
     """
     return " ".join(filter(None, [shlex.join(words), options(**variables)]))
 
 
 def play(playbook: str, **variables: object) -> str:
-    """Return the ``ansible-playbook`` command line for a playbook that has no subcommand."""
+    """Build an ``ansible-playbook`` command line that passes each variable with ``-e``.
+
+    Use this function for playbooks that have no equivalent ``wktriage`` command.
+    """
     words = ["ansible-playbook", f"playbooks/{playbook}"]
     for variable, given in variables.items():
         if given is not None:
@@ -82,10 +87,13 @@ def play(playbook: str, **variables: object) -> str:
 
 
 def options(**variables: object) -> str:
-    """Format variables as shell-quoted options, skipping those that are None.
+    """Format keyword arguments as shell-quoted command-line options.
 
-    An unsafe value is replaced with the variable's name in upper case. ``node_env`` produces one
-    option per setting. Inventory variables (``wk_*``) and other mappings are passed with ``-e``.
+    For example, ``connect_rate=100`` becomes ``--connect-rate 100``. None values are skipped, and
+    an unsafe value is replaced by a placeholder such as CONNECT_RATE.
+
+    The ``node_env`` mapping becomes one ``--node-env`` option per entry. Other mappings and
+    inventory variables (``wk_*``) are passed with ``-e``.
     """
     words = []
     for variable, given in variables.items():
@@ -104,7 +112,7 @@ def options(**variables: object) -> str:
 
 @dataclass(frozen=True)
 class Command:
-    """A printed command as its words, so that options can be changed without editing text.
+    """A command line that is split into words, so that its options are easy to read and change.
 
     >>> (command,) = parse("wktriage experiment --control run-1 --proposal 2")
     >>> command.subcommand, command.options
@@ -122,16 +130,27 @@ class Command:
 
     @property
     def options(self) -> list[tuple[str, str]]:
-        """The variable of each long option, with the word that follows it."""
+        """The command's long options as (name, value) pairs.
+
+        For example, ``--connect-rate 100`` gives ``("connect_rate", "100")``.
+        """
         pairs = pairwise((*self.words, ""))
         return [(word[2:].replace("-", "_"), value) for word, value in pairs if word[:2] == "--"]
 
     def sets(self, variable: str) -> bool:
-        """Return whether the command has the option for a variable."""
+        """Return whether the command includes an option.
+
+        For example, ``sets("connect_rate")`` looks for ``--connect-rate``.
+        """
         return option(variable) in self.words
 
     def replacing(self, variable: str, old: str, new: str | None) -> Command:
-        """Return the command with ``new`` where a variable is ``old``; None removes the option."""
+        """Return a copy of the command with the value of one option replaced.
+
+        For example, ``replacing("duration", "30", "60")`` changes ``--duration 30`` to ``--duration
+        60``. If ``new`` is None, the option is removed. If the option does not have the old value,
+        the command is returned unchanged.
+        """
         for position, pair in enumerate(pairwise(self.words)):
             if pair == (option(variable), old):
                 other = shlex.split(options(**{variable: new}))
@@ -139,7 +158,7 @@ class Command:
         return self
 
     def adding(self, quoted_options: str) -> Command:
-        """Return the command with more options at its end, as :func:`options` returns them."""
+        """Return a copy of the command with extra options, such as "--duration 30", appended."""
         return Command((*self.words, *shlex.split(quoted_options)))
 
 
@@ -154,17 +173,17 @@ def parse(text: str) -> list[Command]:
 
 
 def chain(commands: Iterable[Command]) -> str:
-    """Return the shell line that runs these commands in turn, until one fails."""
+    """Join commands with ``&&`` into one shell command line."""
     return " && ".join(shlex.join(command.words) for command in commands)
 
 
 def option(variable: str) -> str:
-    """Return the option of our commands that sets a variable."""
+    """Convert a variable name such as "connect_rate" to its option name, "--connect-rate"."""
     return f"--{variable.replace('_', '-')}"
 
 
 def argument(text: str, placeholder: str) -> str:
-    """Return a name or path if it is safe in a printed command, or else the placeholder."""
+    """Return ``text`` if it is safe to use as a command argument, and ``placeholder`` otherwise."""
     return str(_safe(text, placeholder))
 
 
@@ -180,7 +199,11 @@ def _safe(value: object, placeholder: str) -> Any:
 
 
 def runnable(text: str) -> str:
-    """Add paths to the commands in a message where needed, so that the user can copy them."""
+    """Rewrite the commands in a message so that they work in the user's current shell.
+
+    For example, "wktriage triage" becomes ".venv/bin/wktriage triage" if wktriage is not on the
+    PATH.
+    """
     return _CALL.sub(lambda _: _program("wktriage"), _PLAY.sub(_playbook_command, text))
 
 

@@ -1,11 +1,11 @@
-"""Typed declarations of the project's data files, with errors that say what is wrong where.
+"""Validates YAML and JSON documents against Python types, and produces helpful error messages.
 
-A declaration is a :class:`Declared` subclass in the module that uses it. :func:`convert` turns a
-parsed YAML or JSON document into it, or raises one error with file, place and a suggestion::
+To declare a file format, subclass :class:`Declared`. Then call :func:`convert` to turn a parsed
+document into an instance of your class. An invalid document raises an error such as::
 
     scenarios/custom.yml: at /workload: unknown key 'usres'; did you mean 'users'?
 
-``yaml_files.load_typed`` reads a file and converts it.
+To read and convert a file in one step, use ``yaml_files.load_typed``.
 """
 
 from __future__ import annotations
@@ -58,10 +58,10 @@ _LIMITS = {"minimum": ">=", "exclusiveMinimum": ">", "maximum": "<=", "exclusive
 
 
 class Declared(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Base of declarations: immutable, and every key of the document must be one of its fields."""
+    """The base class for typed documents. Instances are immutable, and unknown keys are errors."""
 
     def as_dict(self) -> dict[str, Any]:
-        """Return the JSON form."""
+        """Return the fields as a dictionary that can be serialized to JSON."""
         document: dict[str, Any] = msgspec.to_builtins(self, enc_hook=_plain)
         return document
 
@@ -75,15 +75,19 @@ def _plain(value: object) -> str | int | float:
 
 
 def shown(path: Path) -> str:
-    """Return the path for messages: relative to the project if it is inside."""
+    """Format a path for an error message. Paths inside the project are made relative to it."""
     return str(path.relative_to(PROJECT) if path.is_relative_to(PROJECT) else path)
 
 
 def convert(raw: object, kind: type[T], where: str, error: type[TriageError] = UsageError) -> T:
-    """Return a parsed document as its declared type.
+    """Validate a parsed YAML or JSON document, and convert it to the given type.
 
-    ``where`` (the file, and the line in a JSON-lines file) begins the error message. Raises
-    ``error`` for the first mismatch, with its JSON pointer and a suggestion.
+    Args:
+        raw: The parsed document.
+        kind: The type to convert the document to.
+        where: The prefix for error messages, usually the file name.
+        error: The exception class to raise if the document is invalid. The message describes the
+            first problem and its location.
     """
     try:
         return msgspec.convert(raw, kind)
@@ -92,10 +96,13 @@ def convert(raw: object, kind: type[T], where: str, error: type[TriageError] = U
 
 
 def checked(raw: object, kind: type[T], where: str, error: type[TriageError] = UsageError) -> T:
-    """Return a parsed document unchanged, as the TypedDict ``kind``. Raises like ``convert``.
+    """Validate a parsed document against a TypedDict, and return the document unchanged.
 
-    Converting would drop unknown keys and turn 1 into 1.0, so the document would be written
-    differently than it was read.
+    Use this function for documents that will be written to a file, because :func:`convert` can
+    change values, for example from 1 to 1.0.
+
+    An invalid document raises the exception class given in ``error``. The ``where`` argument is the
+    prefix for the error message, usually the file name.
     """
     if why := problem(raw, kind):
         raise error(f"{where}: {why}")
@@ -103,7 +110,7 @@ def checked(raw: object, kind: type[T], where: str, error: type[TriageError] = U
 
 
 def problem(raw: object, kind: type[Any]) -> str | None:
-    """Validate an untrusted document against ``kind``. Return the first error, or None."""
+    """Return an error message if a parsed document does not match a type, and None if it does."""
     try:
         try:
             converted = msgspec.convert(raw, kind)
@@ -119,7 +126,10 @@ def problem(raw: object, kind: type[Any]) -> str | None:
 
 
 def salvage(raw: object, kind: type[T]) -> T:
-    """Convert a document to ``kind``, dropping invalid fields. Every field must have a default."""
+    """Convert a possibly damaged document to the type ``kind``, keeping only its valid fields.
+
+    Invalid fields get their default values, so the type must define a default for every field.
+    """
     document = raw if isinstance(raw, dict) else {}
     # A lone surrogate in a key is a ValueError of its own.
     with suppress(msgspec.ValidationError, ValueError):
@@ -133,7 +143,7 @@ def salvage(raw: object, kind: type[T]) -> T:
 
 
 def schema(kind: type[Any], title: str) -> dict[str, Any]:
-    """Return the JSON schema of a declaration."""
+    """Generate the JSON schema for a msgspec Struct or a TypedDict."""
     (generated,), components = msgspec.json.schema_components([kind], ref_template="#/$defs/{name}")
     # A struct declares whether it allows unknown keys. A TypedDict cannot, so forbid them here.
     closed = is_typeddict(kind)

@@ -1,4 +1,4 @@
-"""Durations and rates as WuKongIM writes them."""
+"""Parses durations such as "1m30s" and rates such as "0.25/s"."""
 
 from __future__ import annotations
 
@@ -21,9 +21,10 @@ Rate = Annotated[str, Meta(pattern=_RATE, description="a rate per second, such a
 
 
 def parse_duration(value: object) -> float | None:
-    """Convert a Go duration (``1m30s``, ``0``) or a number of seconds to seconds.
+    """Convert a Go duration such as "1m30s" to seconds.
 
-    Returns None for anything else and for infinite values: the value may come from evidence.
+    An int or float is assumed to be in seconds already. Returns None for invalid or infinite
+    values.
     """
     if isinstance(value, str):
         text = value.strip()
@@ -39,7 +40,7 @@ def parse_duration(value: object) -> float | None:
 
 
 def parse_rate(value: object) -> float | None:
-    """Return the number per second in a text such as ``0.25/s``; None for anything else."""
+    """Convert a rate such as "0.25/s" to a number (0.25). Return None for invalid input."""
     text = value.strip() if isinstance(value, str) else ""
     return _finite(float(text.removesuffix("/s"))) if re.match(_RATE, text) else None
 

@@ -2,7 +2,7 @@
 
 
 class TriageError(Exception):
-    """Base of the errors this package raises on purpose."""
+    """The base class for expected errors, whose messages are shown to the user."""
 
     exit_code = 6
 
@@ -20,9 +20,10 @@ class BudgetError(TriageError):
 
 
 class UnknownSignalError(LookupError):
-    """The code asks for a signal that is not in the catalogue: a bug.
+    """The code used a signal name that is not defined, which is a bug in wktriage.
 
-    Not a TriageError, so that no handler for bad input or damaged evidence hides it.
+    This class does not inherit from TriageError, because the handlers for invalid input would then
+    hide the bug.
     """
 
 

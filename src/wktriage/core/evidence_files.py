@@ -1,4 +1,4 @@
-"""Lists and reads the files of an evidence directory, with size limits and without links."""
+"""Lists and reads evidence files. Reads are limited in size and never follow symbolic links."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ _BLOCK = 1 << 18
 
 
 def walk(root: Path) -> Iterator[tuple[str, int]]:
-    """Yield path and size of a bundle's regular files, without links and generated files."""
+    """Yield (relative path, size in bytes) for each regular file in a directory tree.
+
+    Symbolic links are skipped, and so are generated files such as report.html.
+    """
     below = deque([(root, "", 0)])
     while below:
         directory, prefix, depth = below.popleft()
@@ -44,9 +47,10 @@ def walk(root: Path) -> Iterator[tuple[str, int]]:
 
 
 def content(path: Path, cap: int) -> bytes | None:
-    """Return at most ``cap`` bytes of a file, decompressed for .gz. Raises OSError.
+    """Read up to ``cap`` bytes from a file, and decompress the data if the name ends in .gz.
 
-    Of a damaged .gz file, this is the part before the damage, or None if there is none.
+    If a .gz file is damaged, the data before the damage is returned. The result is None if no data
+    could be recovered. Raises OSError if the file cannot be read.
     """
     with private_files.opened(path) as handle:
         if path.suffix != ".gz":
@@ -62,9 +66,10 @@ def content(path: Path, cap: int) -> bytes | None:
 
 
 def line_blocks(source: BinaryIO) -> Iterator[bytes]:
-    """Yield a text in blocks of whole lines, so that a large log is rewritten in little memory.
+    """Read a stream in blocks of about 256 KiB that end at line boundaries.
 
-    A line that ends with a backslash stays in one block with the line that continues it.
+    Use this function to process a large log with little memory. A line that ends with a backslash
+    is kept in the same block as the next line.
     """
     while block := source.read(_BLOCK):
         parts = [block + source.readline()]

@@ -1,4 +1,4 @@
-"""The state of a git checkout, and worktrees of its commits."""
+"""Inspects git checkouts and their history, and creates temporary worktrees."""
 
 from __future__ import annotations
 
@@ -29,11 +29,15 @@ CHANGED_CAP = 50
 
 @dataclass(frozen=True)
 class GitState:
-    """Branch, revision and uncommitted changes of a checkout; None where git can't tell.
+    """The branch, revision and uncommitted changes of a git checkout. Unknown values are None.
 
-    ``status`` is the output of ``git status --short``, ``diff_sha256`` the hash of the diff against
-    the revision, including untracked Go files but no documentation. ``changed`` has the sha256 of
-    each changed file, or None if the file was deleted.
+    Attributes:
+        branch: The name of the current branch.
+        revision: The hash of the current commit.
+        status: The output of ``git status --short``.
+        diff_sha256: A hash of the uncommitted changes. It includes untracked Go files and excludes
+            Markdown files.
+        changed: The SHA-256 hash of each changed file, or None for a deleted file.
     """
 
     branch: str | None
@@ -44,7 +48,7 @@ class GitState:
 
     @property
     def mark(self) -> str | None:
-        """Revision and diff hash as one string; None when the revision is unknown."""
+        """The code version as "<revision>+<diff hash>", or None if the revision is unknown."""
         return None if self.revision is None else f"{self.revision}+{self.diff_sha256}"
 
     def as_dict(self) -> dict[str, Any]:
@@ -53,7 +57,10 @@ class GitState:
 
 
 def git_state(checkout: Path) -> GitState:
-    """Return the state of a checkout; its fields are None for a directory without git."""
+    """Return the branch, revision and uncommitted changes of a checkout.
+
+    If the directory is not a git repository, the fields of the result are None or empty.
+    """
 
     def git(*args: str) -> bytes | None:
         try:
@@ -86,17 +93,21 @@ def _sha256(file: Path) -> str | None:
 
 
 def strings_in_code(checkout: Path, strings: Sequence[str]) -> tuple[str, ...]:
-    """Return the strings that occur in a checkout's Go files, without tests. Raises InfraError."""
+    """Search a checkout's Go files for the given strings, and return the strings that were found.
+
+    Test files are not searched. Raises InfraError if git cannot be run.
+    """
     patterns = (f"-e{string}" for string in strings)
     found = run(checkout, "grep", "-hF", *patterns, "--", "*.go", ":(exclude)*_test.go").stdout
     return tuple(string for string in strings if string.encode() in found)
 
 
 def changed_at(checkout: Path) -> float:
-    """Return when the code of a checkout last changed, in epoch seconds; 0 without a repository.
+    """Return the time of the most recent code change in a checkout, in epoch seconds.
 
-    Commits, edits and new Go files are considered, except for documentation and tests. Raises
-    InfraError if git cannot be run.
+    Commits, uncommitted edits and new Go files all count as changes. Documentation and tests are
+    ignored. Returns 0 if the directory is not a git repository. Raises InfraError if git cannot be
+    run.
     """
     code = (*CODE, ":(exclude)*_test.go")
     committed = run(checkout, "log", "-1", "--no-show-signature", "--format=%ct", *code).stdout
@@ -113,7 +124,11 @@ def changed_at(checkout: Path) -> float:
 
 
 def resolve(checkout: Path, ref: str) -> str:
-    """Return the full hash of a ref's commit. Raises UsageError when there is none."""
+    """Resolve a git ref, such as a branch or tag, to a full commit hash.
+
+    The special ref "working-tree" gives a snapshot commit that includes the uncommitted changes.
+    Raises UsageError if the ref does not exist.
+    """
     if not ref or ref.startswith("-"):
         raise UsageError(f"{ref!r} is not a git ref")
     if ref == WORKING_TREE:
@@ -171,7 +186,7 @@ class Commit:
 
 
 def is_ancestor(checkout: Path, first: str, last: str) -> bool:
-    """Return whether ``first`` is in the history of ``last``."""
+    """Return whether commit ``first`` is an ancestor of commit ``last``, or the same commit."""
     return run(checkout, "merge-base", "--is-ancestor", first, last).returncode == 0
 
 
@@ -181,24 +196,28 @@ def code_differs(checkout: Path, one: str, other: str) -> bool:
 
 
 def commits(checkout: Path, first: str, last: str, file: str = "") -> list[Commit]:
-    """Return the commits after ``first`` up to ``last`` along first parents, oldest first.
+    """Return the commits in the git range ``first..last``, oldest first.
 
-    Commits that change only documentation are omitted. If ``file`` is given, only the commits that
-    change this file are returned.
+    Merges are followed as with ``git log --first-parent``. Commits that change only documentation
+    are omitted. If ``file`` is given, only the commits that change this file are returned.
     """
     paths = ("--", file) if file else CODE
     return _log(checkout, "--reverse", "--first-parent", f"{first}..{last}", *paths)
 
 
 def in_order(checkout: Path, hashes: Iterable[str]) -> list[Commit]:
-    """Return these commits, ancestors first."""
+    """Look up commits by their full hashes, and sort them so that ancestors come first."""
     wanted = set(hashes)
     found = _log(checkout, "--reverse", "--topo-order", *wanted) if wanted else []
     return [commit for commit in found if commit.hash in wanted]
 
 
 def last_change(checkout: Path, commit: str, file: str, line: int) -> Commit | None:
-    """Return the commit that last touched a line; None if the history does not reach it."""
+    """Use ``git blame`` to find the commit that last changed a line.
+
+    The line number refers to the file as of ``commit``. Returns None if the line does not exist, or
+    if a shallow clone lacks the necessary history.
+    """
     blamed = run(checkout, "blame", "--porcelain", f"-L{line},{line}", commit, "--", file).stdout
     # In a shallow clone, git attributes all earlier changes to the oldest available commit.
     shallow = run(checkout, "rev-parse", "--is-shallow-repository").stdout.startswith(b"true")
@@ -215,9 +234,10 @@ def _log(checkout: Path, *arguments: str) -> list[Commit]:
 
 @contextlib.contextmanager
 def worktree(checkout: Path, commit: str) -> Iterator[Path]:
-    """Create a temporary worktree of a commit; the checkout itself does not change.
+    """Check out a commit into a temporary git worktree, and yield the worktree's path.
 
-    It is removed even if this process is killed. Raises InfraError when git can't create it.
+    The files of the original checkout are not changed. The worktree is removed afterwards, even if
+    this process is killed. Raises InfraError if git cannot create the worktree.
     """
     temporary = tempfile.mkdtemp(prefix="wktriage-worktree-")
     # Go makes its module cache read-only; git locks a worktree while it creates it.
@@ -234,9 +254,10 @@ def worktree(checkout: Path, commit: str) -> Iterator[Path]:
 def run(
     checkout: Path, *arguments: str, environment: Mapping[str, str] | None = None
 ) -> subprocess.CompletedProcess[bytes]:
-    """Run git in a checkout; the caller checks the exit code.
+    """Run a git command in a checkout, and capture its output.
 
-    Raises InfraError when git is missing or takes longer than GIT_SECONDS.
+    A nonzero exit code does not raise an exception. Raises InfraError if git is not installed or
+    takes longer than ``GIT_SECONDS``.
     """
     try:
         return subprocess.run(

@@ -1,4 +1,4 @@
-"""Reads JSON leniently, and writes it in one format."""
+"""Reads JSON files that might be damaged, and writes JSON files with consistent formatting."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def _whole(digits: str) -> int | None:
 
 
 def parse_object(text: str | bytes) -> dict[str, Any] | None:
-    """Parse a JSON object like ``parse``; None for anything else."""
+    """Parse JSON text into a dictionary. Return None if the text is not a valid JSON object."""
     try:
         value = parse(text)
     except ValueError:
@@ -79,8 +79,8 @@ def object_text(document: Mapping[str, Any]) -> str:
 
 
 def write_object(path: Path, document: Mapping[str, Any]) -> None:
-    """Write an object atomically to a file that only its owner can read.
+    """Write a JSON object atomically to a file that only its owner can read.
 
-    Missing directories are created. Raises UsageError or InfraError when it can't be written.
+    Missing directories are created. Raises UsageError or InfraError if the file cannot be written.
     """
     private_files.write(path, object_text(document).encode())

@@ -16,7 +16,10 @@ Value = float | int | bool | str | None
 
 
 class Tri(Enum):
-    """Kleene's three truth values. Missing evidence is UNKNOWN, never NO."""
+    """A truth value that can be YES, NO or UNKNOWN, as in Kleene's three-valued logic.
+
+    A condition is UNKNOWN if the evidence that is needed to evaluate it is missing.
+    """
 
     YES = "yes"
     NO = "no"
@@ -45,11 +48,16 @@ class Cited(TypedDict):
 
 @dataclass(frozen=True)
 class Citation:
-    """The place in a bundle that supports a claim.
+    """A reference to the place in a bundle that supports a claim.
 
-    ``file`` is relative to the bundle, ``sha256`` is its hash. ``line`` is 1-based. ``pointer`` is
-    a JSON pointer into the JSON document on that line (or in the file when ``line`` is None).
-    ``series`` is a Prometheus series as written in the file. ``value`` is the value at that place.
+    Attributes:
+        file: The path of the file, relative to the bundle.
+        sha256: The hash of the file.
+        line: The line number, starting at 1.
+        pointer: A JSON pointer into the cited line, or into the whole file if no line is given.
+        series: A Prometheus metric name with its labels, as written in the file.
+        value: The value that was found at this place.
+        excerpt: A short quotation from the file.
     """
 
     file: str
@@ -67,12 +75,18 @@ class Citation:
 
 @dataclass(frozen=True)
 class Signal:
-    """One named measurement computed from a bundle.
+    """A named measurement that was calculated from a bundle, such as ``send_errors``.
 
-    ``node`` is set if the signal describes a single node. If ``value`` is None, the signal is
-    unknown and ``why_unknown`` explains what is missing. For an event, ``since_not_before`` and
-    ``since`` are the earliest and latest time at which it could have started (ISO 8601, UTC).
-    ``fact`` contains additional structured data, such as a forecast.
+    Attributes:
+        name: The name of the signal.
+        unit: The unit of the value.
+        value: The measured value, or None if it is unknown.
+        node: The name of the node, if the signal describes a single node.
+        citations: The evidence for the value.
+        since: The latest possible start time of the measured event (ISO 8601, UTC).
+        since_not_before: The earliest possible start time of the event.
+        why_unknown: The reason why the value is unknown.
+        fact: Additional structured data, such as a forecast.
     """
 
     name: str
@@ -88,10 +102,10 @@ class Signal:
 
 @dataclass
 class SignalSet:
-    """All signals of one bundle, by name and node.
+    """Stores all signals (named measurements) that were calculated from one bundle.
 
-    ``names`` are the signals in the catalogue. Adding or reading any other is a bug, and raises
-    UnknownSignalError.
+    A signal is identified by its name and an optional node. ``names`` lists the valid signal names.
+    Using any other name raises UnknownSignalError.
     """
 
     names: Collection[str]
@@ -110,12 +124,12 @@ class SignalSet:
             self._by_node.setdefault(signal.name, {})[signal.node] = signal
 
     def get(self, name: str, node: str | None = None) -> Signal | None:
-        """Return the signal, or None when it was not computed (predicates treat it as unknown)."""
+        """Return the signal with the given name and node, or None if it was not calculated."""
         self.require(name)
         return self._index.get((name, node))
 
     def value(self, name: str, node: str | None = None) -> Value:
-        """Return the signal's value, None when it is unknown."""
+        """Return the value of a signal, or None if the value is unknown."""
         signal = self.get(name, node)
         return signal.value if signal is not None else None
 
@@ -131,7 +145,7 @@ class SignalSet:
             raise UnknownSignalError(f"unknown signal {name!r}{did_you_mean(name, self.names)}")
 
     def per_node(self, name: str) -> Mapping[str, Signal]:
-        """Return a signal's values by node name."""
+        """Return a mapping from node names to each node's measurement of the given signal."""
         self.require(name)
         return self._by_node.get(name, {})
 

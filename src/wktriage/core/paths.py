@@ -1,8 +1,8 @@
 """Locates the project's files, the runs directory and the cache.
 
-In a writable source checkout, all of them are inside the checkout. With an installed wheel or a
-read-only checkout, runs and data go to the current directory, and caches go to the user's cache
-directory. If those are not writable either, a private temporary directory is used.
+If wktriage runs from a writable source checkout, it stores everything inside the checkout.
+Otherwise, it stores runs in the current directory and cached files in the user's cache directory. A
+private temporary directory is the fallback for any location that is not writable.
 """
 
 from __future__ import annotations
@@ -38,12 +38,19 @@ def work_dir() -> Path:
 
 
 def runs_dir(named: str | None = None) -> Path:
-    """Return the directory for bundles: ``named`` if given, else ``runs``."""
+    """Return the absolute path of the directory in which bundles are stored.
+
+    ``named`` is an optional path that the user chose. The default is ``work_dir() / "runs"``.
+    """
     return Path.cwd() / Path(named).expanduser() if named else work_dir() / "runs"
 
 
 def runs_dirs() -> list[Path]:
-    """Return all directories with this user's bundles: ``runs``, then those set in inventories."""
+    """Return all known directories in which this user stores bundles.
+
+    The default ``runs`` directory comes first, followed by the directories that were registered
+    with :func:`note_runs_dir`.
+    """
     try:
         noted = (cache_dir() / _RUNS_DIRS_FILE).read_text().splitlines()
     except OSError:
@@ -52,7 +59,7 @@ def runs_dirs() -> list[Path]:
 
 
 def note_runs_dir(path: Path) -> None:
-    """Remember a bundle directory that an inventory sets, for :func:`runs_dirs`."""
+    """Register a custom directory for bundles, so that :func:`runs_dirs` lists it from now on."""
     if path not in runs_dirs():
         with suppress(OSError):
             cache_dir().mkdir(parents=True, exist_ok=True)
@@ -61,14 +68,18 @@ def note_runs_dir(path: Path) -> None:
 
 
 def shown_path(path: Path) -> str:
-    """Format a path for display, relative to the current directory if it is inside it."""
+    """Format a path for display.
+
+    Paths inside the current directory are shown as relative paths. Other paths are shown as
+    absolute paths.
+    """
     whole = path.absolute()
     below = whole.is_relative_to(Path.cwd()) and str(whole.relative_to(Path.cwd()))
     return below if below and below[0] not in "-~" else str(whole)
 
 
 def cache_dir() -> Path:
-    """Return the cache directory. It may not exist yet."""
+    """Return the path of wktriage's cache directory. The caller must create it if necessary."""
     if not INSTALLED and _writable(PROJECT / ".cache"):
         return PROJECT / ".cache"
     # The XDG specification says to ignore a relative path.
@@ -78,9 +89,9 @@ def cache_dir() -> Path:
 
 
 def private_temporary() -> Path:
-    """Return this user's private directory in the temporary directory.
+    """Return the private directory ``$TMPDIR/wktriage-<uid>``, and create it if necessary.
 
-    Raises UsageError when it belongs to another user.
+    Raises UsageError if the path is a symbolic link or belongs to another user.
     """
     folder = Path(tempfile.gettempdir()) / f"wktriage-{os.getuid()}"
     folder.mkdir(mode=0o700, exist_ok=True)
@@ -95,7 +106,11 @@ def _writable(path: Path) -> bool:
 
 
 def ensure_home_and_user() -> None:
-    """Set HOME and USER when the user has no account (``docker run -u 12345``)."""
+    """Set fallback values for HOME and USER if the current user id has no system account.
+
+    This situation occurs, for example, in a container that was started with ``docker run -u
+    12345``.
+    """
     for name, find, value in (("HOME", Path.home, "/"), ("USER", getpass.getuser, os.getuid())):
         try:
             find()

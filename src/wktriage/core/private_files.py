@@ -1,7 +1,8 @@
 """Writes private files atomically, even in directories that other users can change.
 
-A file is written under a random name and then renamed over the old one. An existing link, FIFO,
-device or directory is refused. Other hard links to the old file keep the old content.
+The data is first written to a temporary file with a random name, which is then renamed to the
+target path. The write fails if the target is a symbolic link, FIFO, device or directory. Hard links
+to a replaced file keep the old content.
 """
 
 from __future__ import annotations
@@ -64,13 +65,15 @@ def locked(folder: Path) -> Iterator[None]:
 
 
 def write(path: Path, data: bytes, *, mode: int = PRIVATE_FILE, synced: bool = True) -> None:
-    """Write a file atomically; a missing directory is created with private permissions.
+    """Write a file atomically, so that a failure never leaves a partial file.
 
-    If ``synced`` is true, the file is flushed to disk with fsync. This takes about 25 ms per file,
-    so turn it off for files that can be regenerated.
+    Missing parent directories are created with owner-only permissions. By default, the file is
+    flushed to disk with fsync, which takes about 25 ms. Pass ``synced=False`` for files that can be
+    regenerated.
 
-    Raises UsageError when the path is unusable (no permission, not a regular file), InfraError
-    when the machine fails (disk full, I/O error). No partial file is left behind.
+    Raises:
+        UsageError: The path is unusable, for example because permission is denied.
+        InfraError: The disk is full, or an I/O error occurred.
     """
     try:
         _make(path.parent)
@@ -118,10 +121,10 @@ def _refuse_irregular(parent: int, path: Path) -> None:
 
 
 def read(path: Path, cap: int, *, follow: bool = False) -> bytes | None:
-    """Return at most ``cap`` bytes of a regular file; None when there is none.
+    """Read up to ``cap`` bytes from a regular file.
 
-    Never blocks on a FIFO; a symbolic link is read only with ``follow``. Raises OSError when the
-    file can't be read.
+    Returns None if the path does not exist or is not a regular file. Symbolic links are followed
+    only if ``follow`` is true. Raises OSError if the file exists but cannot be read.
     """
     try:
         with opened(path, follow=follow) as handle:
@@ -136,17 +139,22 @@ def read(path: Path, cap: int, *, follow: bool = False) -> bytes | None:
 
 
 def read_at_most(handle: BinaryIO, cap: int) -> bytes:
-    """Read up to ``cap`` bytes. ``read(cap)`` would allocate all of them, even for a small file."""
+    """Read up to ``cap`` bytes from an open file without wasting memory.
+
+    A plain ``handle.read(cap)`` would allocate a buffer of ``cap`` bytes even for a small file.
+    """
     size = os.fstat(handle.fileno()).st_size
     # Files in /proc state a size of 0.
     return handle.read(min(cap, max(size, 1 << 20)))
 
 
 def opened(path: Path, *, follow: bool = False) -> BinaryIO:
-    """Open a regular file for reading; its type is checked after opening, to avoid a race.
+    """Open a regular file for binary reading.
 
-    Never blocks on a FIFO; a symbolic link is opened only with ``follow``. Raises OSError when it
-    is not a regular file or can't be read.
+    Symbolic links are followed only if ``follow`` is true. The call never blocks on a FIFO. The
+    file type is checked after opening, so another process cannot swap the file after the check.
+
+    Raises OSError if the path is not a regular file or cannot be read.
     """
     file = os.open(path, _READ if follow else _READ | os.O_NOFOLLOW)
     if not stat.S_ISREG(os.fstat(file).st_mode):
@@ -156,9 +164,10 @@ def opened(path: Path, *, follow: bool = False) -> BinaryIO:
 
 
 def directory(path: Path) -> Path:
-    """Create a private directory with its missing parents, and return it.
+    """Create a directory and any missing parents with owner-only permissions. Return the path.
 
-    An existing one keeps its permissions. Raises UsageError when it is a link or can't be created.
+    Existing directories keep their permissions. Raises UsageError if the path is a symbolic link or
+    is otherwise unusable. Raises InfraError for a system failure, such as a full disk.
     """
     try:
         _make(path)

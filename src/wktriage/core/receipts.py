@@ -16,7 +16,11 @@ from wktriage.core.paths import cache_dir
 
 
 def keep(file: Path, content: bytes) -> None:
-    """Store a receipt for this file and content. If that fails, the file will be untrusted."""
+    """Record that wktriage wrote this content to this file, so the file can be trusted later.
+
+    The record is a hash in the user's cache directory. If the hash cannot be saved, no error is
+    raised, and the file remains untrusted.
+    """
     with suppress(OSError, TriageError):
         receipt = _receipt(file, content)
         receipt.parent.mkdir(parents=True, exist_ok=True)
@@ -24,7 +28,7 @@ def keep(file: Path, content: bytes) -> None:
 
 
 def exists(file: Path, content: bytes) -> bool:
-    """Return whether :func:`keep` was called with the same file and content."""
+    """Return whether wktriage has recorded writing this content to this file (see :func:`keep`)."""
     with suppress(OSError, TriageError):
         return _receipt(file, content).exists()
     return False

@@ -65,7 +65,10 @@ def _is_valid(key: str, value: object) -> bool:
 
 
 def save(values: Mapping[str, object]) -> None:
-    """Add these values, or replace them. Raises TriageError if the file can't be written."""
+    """Merge the given values into the user's settings file.
+
+    Does nothing if saved settings are disabled. Raises TriageError if the file cannot be written.
+    """
     if path := file():
         write_object(path.resolve(), {**_document(), **values})
 
@@ -77,7 +80,10 @@ def forget() -> None:
 
 
 def inventory() -> str:
-    """Return the path of the inventory to use without ``-i``. Raises as :func:`load` does."""
+    """Return the path of the Ansible inventory to use when the user does not pass ``-i``.
+
+    Raises UsageError if the settings file is damaged.
+    """
     return str(DEFAULT_INVENTORY.parent / load().get(INVENTORY, "compose"))
 
 
@@ -89,7 +95,10 @@ def note_named(directory: str) -> None:
 
 
 def surrounding_checkout() -> str | None:
-    """Return the WuKongIM checkout that contains the current directory; it may be untrusted."""
+    """Return the WuKongIM checkout that contains the current directory, or None.
+
+    This function does not check whether the user trusts the checkout.
+    """
     here = Path.cwd()
     top = next((each for each in (here, *here.parents) if (each / ".git").exists()), None)
     if top is None:
@@ -98,11 +107,13 @@ def surrounding_checkout() -> str | None:
 
 
 def checkout() -> str | None:
-    """Return the default checkout. Raises UsageError if the settings file is damaged.
+    """Return the WuKongIM checkout to use when the user does not specify a checkout.
 
-    If the current directory is inside a checkout that the user has passed before, that checkout is
-    used. Otherwise the saved one is used. An unknown checkout is never chosen automatically,
-    because its git configuration could make git execute arbitrary programs.
+    The checkout that contains the current directory is preferred, but only if the user has passed
+    it to wktriage before. This restriction exists because an untrusted git configuration can run
+    arbitrary programs. The fallback is the checkout in the saved settings, or None.
+
+    Raises UsageError if the settings file is damaged.
     """
     here = surrounding_checkout()
     return here if here in _document().get(_NAMED, ()) else load().get(CHECKOUT)

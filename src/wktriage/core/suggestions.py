@@ -12,7 +12,11 @@ LISTED_MAX = 60
 
 
 def did_you_mean(name: object, known: Iterable[object]) -> str:
-    """Return the end of an error message: the most similar known name, or else all known names."""
+    """Return a hint to append to an error message, such as "; did you mean 'users'?".
+
+    If no known name is similar, the hint lists all known names. If that list would be too long, the
+    hint is empty.
+    """
     names = sorted(str(one) for one in known)
     if near := difflib.get_close_matches(str(name), names, n=1):
         return f"; did you mean {near[0]!r}?"
@@ -22,6 +26,10 @@ def did_you_mean(name: object, known: Iterable[object]) -> str:
 
 
 def require_known(name: object, known: Collection[object], problem: str) -> None:
-    """Raise UsageError with ``problem``, the name and a suggestion if the name is not known."""
+    """Raise UsageError if ``name`` is not one of the known names.
+
+    ``problem`` is the start of the error message, such as "unknown key". The full message then
+    looks like "unknown key 'usres'; did you mean 'users'?".
+    """
     if name not in known:
         raise UsageError(f"{problem} {name!r}{did_you_mean(name, known)}")

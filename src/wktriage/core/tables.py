@@ -11,21 +11,22 @@ TABLE = "|"
 def table(
     header: Sequence[str], rows: Iterable[Sequence[str]], right: Sequence[int] = ()
 ) -> list[tuple[str, str]]:
-    """Format a table as (label, text) rows for terminal output.
+    """Format a table with aligned columns for terminal output.
 
-    Returns an empty list if there are no rows. ``right`` lists the indexes of right-aligned
-    columns.
+    Each line is returned as a ``(TABLE, text)`` pair, where the ``TABLE`` label prevents line
+    wrapping. ``right`` lists the indexes of the right-aligned columns. Returns an empty list if
+    there are no rows.
     """
     lines = aligned([header, *rows], right)
     return [(TABLE, line) for line in lines] if lines[1:] else []
 
 
 def aligned(rows: Sequence[Sequence[str]], right: Sequence[int] = ()) -> list[str]:
-    """Return a line for each row, with aligned columns.
+    """Format table rows as lines of text with aligned columns.
 
     Args:
-        rows: cells; all rows have the same number.
-        right: indexes of the columns to align to the right, as for numbers.
+        rows: The rows of the table. Every row must have the same number of cells.
+        right: The indexes of the right-aligned columns.
     """
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     return [

@@ -1,6 +1,6 @@
-"""Makes text from evidence safe to print: it can't send control sequences to a terminal.
+"""Sanitizes untrusted text, so that printing it cannot send control sequences to a terminal.
 
-The following characters are removed or escaped: C0 and C1 controls, DEL, bidirectional marks,
+The following characters are replaced or escaped: C0 and C1 controls, DEL, bidirectional marks,
 invisible characters, line and paragraph separators, and lone surrogates.
 """
 
@@ -21,25 +21,28 @@ _OUTSIDE_ASCII = re.compile("[\x80-\U0010ffff]")
 
 
 def drives(character: str) -> bool:
-    """Return whether a character can control a terminal, or is invisible on it."""
+    """Return whether a character is a terminal control character or an invisible character."""
     unsafe = character != " " and unicodedata.category(character) in _UNSAFE_CATEGORIES
     return unsafe or _INVISIBLE.match(character) is not None
 
 
 def visible(text: str) -> str:
-    """Return the text with unsafe characters as escapes; newlines and tabs stay."""
+    """Escape the control characters and invisible characters in a text, except newline and tab."""
     return _ODD.sub(
         lambda m: ascii(m[0])[1:-1] if drives(m[0]) else m[0], text.replace("\r\n", "\n")
     )
 
 
 def blanked(text: str) -> str:
-    """Return the text with a space for every unsafe character."""
+    """Replace each control character or invisible character in a text with a space."""
     return re.sub(r"[^ -~]", lambda m: " " if drives(m[0]) else m[0], text)
 
 
 def json_visible(text: str) -> str:
-    """Return equivalent JSON text with unsafe characters as JSON escapes."""
+    """Escape control characters and invisible characters in JSON text.
+
+    The result is safe to print, and it parses to the same value as the input.
+    """
     return _OUTSIDE_ASCII.sub(
         lambda m: json.dumps(m[0])[1:-1] if drives(m[0]) else m[0], text.replace("\x7f", r"\u007f")
     )

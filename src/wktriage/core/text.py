@@ -1,4 +1,4 @@
-"""The placeholder for secrets, and the sort order of names."""
+"""Defines the placeholder for redacted secrets and a natural sort order for names."""
 
 import re
 

@@ -1,6 +1,7 @@
-"""topology.json: the cluster's nodes, their addresses, and the commands that control them.
+"""Defines topology.json, which lists a cluster's nodes, addresses and control commands.
 
-The stack driver writes this file. Later steps get all their information about the cluster from it.
+The driver that provides the cluster writes this file. All later steps of a run read the file to
+find the nodes.
 """
 
 from __future__ import annotations
@@ -62,10 +63,14 @@ class Node(Declared, frozen=True):
 
 
 def api_node(number: int, host: str, address: str, *, identified: bool = True) -> Node:
-    """Return a node of which only the address of its API is known: a URL, or host and port.
+    """Create a Node for a server that is known only by its API address.
 
-    If ``identified`` is false, the node's id is unknown. ``number`` is then a placeholder, and the
-    node is named after its address.
+    Args:
+        number: The WuKongIM node id.
+        host: The name of the node's host.
+        address: The API address, as a URL or as "host:port".
+        identified: Pass False if the real node id is unknown and ``number`` is a placeholder. The
+            node is then named after its address.
     """
     name = f"wk-node{number}" if identified else "node-at-" + re.sub("[^A-Za-z0-9._]", "-", address)
     url = address if "://" in address else f"http://{address}"
@@ -118,12 +123,15 @@ class Topology(Declared, frozen=True):
 
     @property
     def lead(self) -> str:
-        """The host whose collector opens the window: the simulator's, if there is one."""
+        """The name of the host that decides when the measurement starts.
+
+        This is the simulator's host. If there is no simulator, the first node's host is used.
+        """
         return (self.sim or self.nodes[0]).host
 
     @property
     def hosts(self) -> set[str]:
-        """The hosts that have a collector."""
+        """The names of all hosts that run a node or a load generator."""
         return {self.lead, *(n.host for n in self.nodes), *(w.host for w in self.workers)}
 
     def write(self, path: Path) -> None:
@@ -132,10 +140,13 @@ class Topology(Declared, frozen=True):
 
 
 def load(path: Path) -> Topology:
-    """Read a topology.json. Raises InfraError with file, key and a suggestion if it is invalid."""
+    """Read and validate a topology.json file. Raises InfraError if it is missing or invalid."""
     return convert(json_files.read_object(path), Topology, shown(path), InfraError)
 
 
 def container_verbs(container_id: str) -> Verbs:
-    """Return the commands that control a container, as argument lists for the node's host."""
+    """Return the Docker command for each action that can be applied to a container.
+
+    For example, the key "stop" maps to ``["docker", "stop", container_id]``.
+    """
     return {verb: ["docker", verb, container_id] for verb in get_args(Verb)}

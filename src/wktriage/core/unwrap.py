@@ -1,4 +1,4 @@
-"""Strips what log pipelines add to a line: prefixes, color codes and JSON envelopes."""
+"""Removes the prefixes, color codes and JSON envelopes that tools such as Docker add to logs."""
 
 from __future__ import annotations
 
@@ -38,7 +38,11 @@ _REPLACED = ((b"#011", b"\t"), (b"#012", b"\n"), (b"\xc2\xa0", b" "))
 
 
 class Line(NamedTuple):
-    """The original text of a log line, with the container and timestamp from its prefix, if any."""
+    """A log line from which the prefixes of tools such as Docker have been removed.
+
+    ``source`` is the container name from the prefix, and ``stamp`` is the timestamp from the
+    prefix. Both are empty if the line had no prefix.
+    """
 
     text: bytes
     source: bytes = b""
@@ -46,7 +50,11 @@ class Line(NamedTuple):
 
 
 def unwrap(line: bytes) -> Line:
-    """Return a line without its wrappings, which may be nested."""
+    """Remove the prefixes, color codes and JSON envelopes that logging tools added to a line.
+
+    For example, the Docker Compose line "wk-node1 | started" gives the text "started" and the
+    source "wk-node1".
+    """
     source = stamp = b""
     for _ in range(3):
         # Most lines have no ESC, "#", "^" or no-break space, so they skip the slow replacements.

@@ -1,4 +1,8 @@
-"""Keeps the variables that ``wktriage`` sets for Ansible away from the user's own commands."""
+"""Saves and restores the user's original environment variables.
+
+wktriage sets some variables for Ansible, and these variables must not affect the user's own
+commands.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +18,11 @@ Null marks a variable that was unset.
 
 
 def noted(changed: Mapping[str, str]) -> dict[str, str]:
-    """Return ``changed`` plus a record of the original values, which :func:`original` restores."""
+    """Add a backup of the user's original values to a set of changed environment variables.
+
+    The result is a copy of ``changed`` with the backup in one extra variable, WKTRIAGE_REPLACED. A
+    child process can then call :func:`original` to recover the user's environment.
+    """
     user = original()
     replaced = {name: user.get(name) for name in changed if changed[name] != user.get(name)}
     return {**changed, REPLACED: json.dumps(replaced)}

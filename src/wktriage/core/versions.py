@@ -1,11 +1,12 @@
-"""Declares everything that differs between versions of WuKongIM.
+"""Declares all differences between versions of WuKongIM, so other modules need no version checks.
 
-Drivers, roles and analysis ask this module and contain no version checks of their own. Most runs
-use unreleased commits, so a version number decides nothing. Instead, each difference is detected
-from a *marker*: a string that only the programs with that behavior contain. Go keeps function
-names and messages in a binary even if it is stripped.
+Most runs use unreleased commits, so features cannot be inferred from a version number. Instead,
+wktriage searches the binary for a *marker*, which is a string that occurs only in builds with the
+feature. Function names and messages are good markers, because Go keeps them even in a stripped
+binary.
 
-Comments name the release that introduced a difference; "beta.12" means v3.0.0-beta.12.
+Comments name the release that introduced each difference. For example, "beta.12" means
+v3.0.0-beta.12.
 """
 
 from __future__ import annotations
@@ -27,12 +28,12 @@ V2 = (
 
 
 def is_v2(source: Path) -> bool:
-    """Return whether a source tree has v2's storage package and no simulator."""
+    """Return whether a source tree is WuKongIM v2, which has pkg/wkdb but no load generator."""
     return (source / "pkg" / "wkdb").is_dir() and generator_in_source(source) is None
 
 
 def generator_in_source(source: Path) -> LoadGenerator | None:
-    """Return the load generator of a source tree; None if it has none."""
+    """Return the load generator (wkbench or wkcli) that a source tree contains, or None."""
     return next((g for g in LOAD_GENERATORS if (source / "cmd" / g.program).is_dir()), None)
 
 
@@ -40,7 +41,11 @@ def generator_in_source(source: Path) -> LoadGenerator | None:
 
 
 class Binary(Declared, frozen=True):
-    """A program's hash, the markers that it contains, and the version that it prints, if any."""
+    """The result of inspecting a WuKongIM executable.
+
+    ``markers`` lists the feature-detection strings that were found in the file. ``version`` is the
+    version that the program reports, if any.
+    """
 
     sha256: str
     markers: tuple[str, ...] = ()
@@ -48,19 +53,26 @@ class Binary(Declared, frozen=True):
 
 
 class LoadGenerator(Declared, frozen=True):
-    """The program for ``dev-sim``, ``worker`` and ``run``. ``prefix`` precedes these commands."""
+    """A WuKongIM program that generates load, such as ``wkbench`` or ``wkcli bench``.
+
+    ``prefix`` contains the arguments that go before a subcommand. For example, the prefix in
+    ``wkcli bench dev-sim`` is ``("bench",)``.
+    """
 
     program: str
     prefix: tuple[str, ...] = ()
 
     @property
     def command(self) -> tuple[str, ...]:
-        """The program's name, followed by the prefix."""
+        """The words that start the load generator, such as ``("wkcli", "bench")``."""
         return (self.program, *self.prefix)
 
     @property
     def marker(self) -> str:
-        """The end of the line in Go's build information that names the main package."""
+        """The string to search for in a binary to recognize this load generator.
+
+        The string is the end of the main package's path, which Go embeds in every binary.
+        """
         return f"/cmd/{self.program}\n"
 
 
@@ -78,9 +90,11 @@ _SIMULATOR_MARKER = "dev-sim"
 
 
 def load_generator(file: str, binary: Binary | None) -> LoadGenerator:
-    """Return which load generator a file is. A wrapper script is recognized by its name.
+    """Determine whether an executable is the wkbench or the wkcli load generator.
 
-    Raises UsageError for a program that has no simulator.
+    A Go binary is identified by its content. Other files, such as wrapper scripts, are identified
+    by their name and default to wkbench. Raises UsageError if the binary has no ``dev-sim``
+    command.
     """
     for generator in LOAD_GENERATORS:
         if binary and generator.marker in binary.markers:
@@ -107,7 +121,11 @@ _GO_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
 def release_platform(system: str, machine: str) -> str:
-    """Return a platform's name in releases, given that of ``uname``. Raises UsageError."""
+    """Convert ``uname`` values to the platform name that WuKongIM's release archives use.
+
+    For example, "Linux" and "x86_64" give "linux_amd64". Raises UsageError if there is no release
+    for the platform.
+    """
     platform = f"{system.lower()}_{_GO_ARCHITECTURES.get(machine, machine)}"
     if platform not in RELEASE_PLATFORMS:
         raise UsageError(
@@ -122,11 +140,15 @@ def release_platform(system: str, machine: str) -> str:
 
 @dataclass(frozen=True)
 class Capability:
-    """A behavior that only some servers have.
+    """A feature that only some versions of the WuKongIM server have.
 
-    ``name`` is stored in bundles, and ``description`` completes the sentence "The server ...".
-    A server has the capability if its binary contains one of the ``markers``, or if it exports one
-    of the metric ``families``. Metrics are the only source for a cluster that is already running.
+    Attributes:
+        name: The identifier that is stored in bundles.
+        description: A phrase that completes the sentence "The server ...".
+        markers: Strings to search for in the server binary. Any match shows that the feature
+            exists.
+        families: Metric names that also show that the feature exists. For a cluster that is already
+            running, metrics are the only way to detect a feature.
     """
 
     name: str
@@ -135,7 +157,12 @@ class Capability:
     families: tuple[str, ...] = ()
 
     def is_present(self, recorded: Container[str] = (), families: Container[str] = ()) -> bool:
-        """Return whether a server has it, given its recorded capabilities and metric families."""
+        """Return whether a server has this capability.
+
+        Args:
+            recorded: The names of the capabilities that were detected in the server's binary.
+            families: The names of the metric families that the server exports.
+        """
         return self.name in recorded or any(family in families for family in self.families)
 
 
@@ -181,9 +208,10 @@ QUERY = {
 
 
 class Detected(Declared, frozen=True):
-    """What is known about the WuKongIM of a stack. ``source`` says where it was detected.
+    """The detected version, load generator and capabilities of a WuKongIM build.
 
-    ``capabilities`` says by name whether the server has each one. Unknown ones are left out.
+    ``source`` describes where the information was found. ``capabilities`` maps each capability name
+    to whether the server has that capability. A name is omitted if the answer is unknown.
     """
 
     source: str
@@ -195,7 +223,11 @@ class Detected(Declared, frozen=True):
     def from_binary(
         cls, source: str, server: Binary | None, generator: LoadGenerator | None
     ) -> Detected:
-        """Return what the server's binary shows; nothing if it is missing or a wrapper script."""
+        """Determine the server's version and capabilities from its inspected binary.
+
+        If ``server`` is None or describes a wrapper script, the version and the capabilities remain
+        unknown.
+        """
         if server is None or _ANY_SERVER_MARKER not in server.markers:
             return cls(source, None, generator, {})
         found = {
@@ -210,26 +242,28 @@ class Detected(Declared, frozen=True):
 
     @property
     def node_env(self) -> dict[str, str]:
-        """The settings without which the simulator's users could not connect to this server.
+        """The environment variables that this server needs so that simulated users can connect.
 
-        From beta.8 to beta.11, the server checks tokens, but does not store those that the load
-        generator registers. Older servers must not get the setting, since they would not start.
+        Releases beta.8 to beta.11 check login tokens, but do not store the tokens that the load
+        generator registers. For these releases, the result turns token checks off. For all other
+        releases, the result is empty. Older servers would refuse to start with the setting.
         """
         discards_tokens = self.present == (TOKEN_CHECK.name,) and self.generator == WKBENCH
         return {_TOKEN_SWITCH: "false"} if discards_tokens else {}
 
     @property
     def data_format(self) -> int:
-        """The format of the data that the server writes; 0 if it writes no format marker."""
+        """The version of the server's on-disk data format, or 0 if it records no version."""
         if FORMAT_2.name in self.present:
             return 2
         return 1 if FORMAT_MARKER.name in self.present else 0
 
     def rejects_data(self, data_format: int) -> bool:
-        """Return whether the server is known to be unable to use data of this format.
+        """Return whether the server is known to be incompatible with a data format version.
 
-        Data can't cross the change to format 2 in either direction. A binary does not show whether
-        it needs an even newer format, so the server decides that itself.
+        Formats 0 and 1 are incompatible with formats 2 and later, in both directions. Other
+        incompatibilities cannot be detected from the binary. Returns False if the server's
+        capabilities are unknown.
         """
         return bool(self.capabilities) and (data_format >= 2) != (self.data_format >= 2)
 
@@ -277,7 +311,12 @@ GATE_PERCENTILES = {
 
 
 def is_unknown_gate_format(stated: str) -> bool:
-    """Return whether a format such as "wukongim/NAME/v2" is WuKongIM's, but unknown to us."""
+    """Return whether a file from WuKongIM's CI load test declares an unsupported format.
+
+    ``stated`` is the format identifier in the file, such as "wukongim/chat-lifecycle-report/v4".
+    Returns False for the formats of other tools, and for diagnostic files that wktriage does not
+    read.
+    """
     name, _, version = stated.rpartition("/v")
     if name in GATE_FORMATS:
         return version not in map(str, GATE_FORMATS[name])

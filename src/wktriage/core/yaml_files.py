@@ -30,9 +30,9 @@ class _EvidenceLoader(SAFE_LOADER):  # type: ignore[misc, valid-type] # one of t
 
 
 def parse_evidence(text: str) -> Any:
-    """Parse a YAML document from evidence in a bounded time.
+    """Parse an untrusted YAML document, with limits on its size and nesting depth.
 
-    Raises ValueError when it is invalid, or larger or deeper than any real one.
+    Raises ValueError if the document is invalid or exceeds a limit.
     """
     depth = 0
     try:
@@ -57,7 +57,10 @@ def parse_evidence(text: str) -> Any:
 
 
 def read_mapping(path: Path) -> dict[str, Any]:
-    """Return the mapping in a YAML file. Raises UsageError with the file's name."""
+    """Read a YAML file into a dictionary.
+
+    Raises UsageError if the file cannot be read or does not contain a YAML mapping.
+    """
     try:
         raw = yaml.load(path.read_text(encoding="utf-8"), Loader=SAFE_LOADER)  # noqa: S506 (safe)
     except (OSError, UnicodeDecodeError, yaml.YAMLError) as exc:
@@ -68,8 +71,9 @@ def read_mapping(path: Path) -> dict[str, Any]:
 
 
 def load_typed(path: Path, kind: type[T]) -> T:
-    """Return a YAML file as its declared type.
+    """Read a YAML file, validate its content, and convert it to the type ``kind``.
 
-    Raises UsageError with file, place and a suggestion when it is unreadable or invalid.
+    Raises UsageError if the file is unreadable or invalid. The error message names the file and the
+    location of the problem.
     """
     return convert(read_mapping(path), kind, shown(path))

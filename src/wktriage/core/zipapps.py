@@ -1,4 +1,4 @@
-"""Packs the programs for hosts as zipapps, which run on Python 3.8 or newer."""
+"""Packages the helper programs that run on cluster hosts as zipapps for Python 3.8 or newer."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ _MAIN = "import sys\n\nfrom {0}.__main__ import main\n\nsys.exit(main())\n"
 
 
 def content(program: str) -> bytes:
-    """Return a program's zipapp. The same code always gives the same bytes."""
+    """Build an executable Python zip archive from a package such as "wkcollect".
+
+    The build is reproducible, so the same source code always gives the same bytes.
+    """
     root = Path(__file__).parents[2] / program
     files = {f"{program}/{p.relative_to(root)}": p.read_bytes() for p in root.rglob("*.py")}
     files["__main__.py"] = _MAIN.format(program).encode()

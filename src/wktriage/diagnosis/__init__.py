@@ -1,1 +1,1 @@
-"""Finds the verdict of a bundle: signals, symptom, latency breakdown, cause, next experiment."""
+"""Analyzes the evidence from a run to find the problem, its cause and the next step."""

@@ -1,4 +1,4 @@
-"""The types of the part ``client`` of verdict.json: what the verifying client observed."""
+"""Defines the ``client`` section of verdict.json, which reports the checks of each message."""
 
 from typing import Literal, TypedDict
 

@@ -80,7 +80,7 @@ Check = Literal[
 
 
 def one_of(*values: str) -> Meta:
-    """List the values of a text in the schema."""
+    """Return an annotation that lists a string field's allowed values in the JSON schema."""
     return Meta(extra_json_schema={"enum": list(values)})
 
 

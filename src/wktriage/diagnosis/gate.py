@@ -1,4 +1,7 @@
-"""Decides whether the servers, the machine or the load generator made WuKongIM's gate fail."""
+"""Determines why a run of WuKongIM's CI load test (the *gate*) failed.
+
+The failure is attributed to the servers, the machine or the load generator.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +33,7 @@ _COMPARED_TIMES = (
 
 
 class ChangedTime(NamedTuple):
-    """The value of a signal, in seconds, in the reference run and in this run."""
+    """A latency in seconds, as measured in the reference run and in this run."""
 
     signal: str
     before: float
@@ -38,10 +41,13 @@ class ChangedTime(NamedTuple):
 
 
 def at_fault(diagnosis: Diagnosis, signals: SignalSet, reference: SignalSet | None) -> Party:
-    """Return who is to blame: the servers, the machine, the load generator, nobody, or unknown.
+    """Attribute a failed load test to the servers, the machine or the load generator.
 
-    A bad disk or a stalled process is attributed to the machine. So is a CPU-saturated host, unless
-    the servers need clearly more CPU time for the same load than in the ``reference``.
+    Disk problems, stalled processes and CPU saturation are attributed to the machine. However, CPU
+    saturation is attributed to the servers if they used much more CPU than in the reference run
+    under the same load.
+
+    Returns "nobody" for a healthy run, and "unknown" if the evidence is inconclusive.
     """
     if diagnosis.category in (HEALTHY, ABSTAIN):
         return "nobody" if diagnosis.category == HEALTHY else "unknown"
@@ -62,7 +68,10 @@ def _needs_more_cpu(signals: SignalSet, reference: SignalSet) -> bool:
 
 
 def changed_times(signals: SignalSet, reference: SignalSet) -> list[ChangedTime]:
-    """Return the send stages whose mean latency clearly changed, largest factor first."""
+    """Return the processing stages whose mean latency clearly differs from the reference run.
+
+    The stage with the largest relative change comes first.
+    """
     factors = {}
     for name in _COMPARED_TIMES:
         before, now = reference.number(name), signals.number(name)

@@ -1,17 +1,19 @@
-"""Predicate trees over signals in Kleene's three-valued logic.
+"""Parses and evaluates conditions on a run's measured values (signals).
 
-They are used for causes, for success criteria, and for the expectations and stop conditions of
-experiments. Grammar (YAML or JSON)::
+Conditions are used to detect causes, define success criteria and evaluate experiments. They are
+written in YAML or JSON. In this grammar, P stands for a nested condition::
 
     {all: [P, …]}  {any: [P, …]}  {not: P}
     {signal: name, op: ">|>=|<|<=|==|!=", value: X}        or other_signal: name instead of value
     {known: name}  {seen: P}
     {any_node: P}  {all_nodes: P}
 
-Inside ``any_node`` and ``all_nodes``, a signal with scope node or both is that of the node. Missing
-evidence is UNKNOWN, also under ``not``; only ``known`` and ``seen`` turn it into yes or no.
-``seen`` turns unknown into no, for evidence that many bundles lack by design (probes, throttling,
-events). Success criteria never use it.
+A condition evaluates to YES, NO or UNKNOWN, following Kleene's three-valued logic. A comparison
+with a missing signal is UNKNOWN, and so is its negation.
+
+- ``known`` tests whether a signal has a value.
+- ``seen`` converts UNKNOWN to NO. Use it for optional evidence, but never in success criteria.
+- ``any_node`` and ``all_nodes`` evaluate P once per node, using that node's signals.
 """
 
 from __future__ import annotations
@@ -41,7 +43,10 @@ Catalogue = Mapping[str, Mapping[str, Any]]
 
 @dataclass(frozen=True)
 class Leaf:
-    """One evaluated comparison. ``threshold`` is a value or ``signal <name>``."""
+    """The result of comparing one signal with a threshold.
+
+    If the signal was compared with another signal, ``threshold`` is the text ``signal <name>``.
+    """
 
     signal: str
     node: str | None
@@ -56,9 +61,13 @@ class Leaf:
 
 @dataclass(frozen=True)
 class PredicateResult:
-    """The result of a predicate, with its comparisons, and the nodes for which it holds.
+    """The result of evaluating a condition.
 
-    If the result is unknown, ``undecided`` has the signals that are missing.
+    Attributes:
+        tri: The overall result, which is YES, NO or UNKNOWN.
+        leaves: The results of the individual comparisons.
+        nodes: The nodes that meet the condition.
+        undecided: The names of the missing signals, if the result is UNKNOWN.
     """
 
     tri: Tri
@@ -69,7 +78,7 @@ class PredicateResult:
 
 @dataclass(frozen=True)
 class Predicate:
-    """A valid predicate tree, created by :func:`parse`."""
+    """A parsed condition on a run's measurements. Use :func:`parse` to create an instance."""
 
     form: str
     children: tuple[Predicate, ...] = ()
@@ -97,10 +106,17 @@ class Predicate:
 
 
 def parse(raw: Any, where: str, catalogue: Catalogue, *, of_node: bool = False) -> Predicate:
-    """Convert ``raw`` (parsed YAML) to a predicate; ``of_node`` puts it inside ``any_node``.
+    """Validate a condition that was loaded from YAML or JSON, and return it as a ``Predicate``.
 
-    ``where`` (file and place) is the start of error messages. Raises UsageError for an unknown
-    form, signal, operator or key, and for a node's signal outside ``any_node`` and ``all_nodes``.
+    Args:
+        raw: The condition as nested mappings and lists.
+        where: The location of the condition, which is used as the prefix of error messages.
+        catalogue: The definitions of the available signals.
+        of_node: Whether to wrap the condition in ``any_node``, so that it is tested on each node.
+
+    Raises:
+        UsageError: The condition is malformed, names an unknown signal, or uses a per-node signal
+            outside ``any_node`` or ``all_nodes``.
     """
     scope = {name: str(entry["scope"]) for name, entry in catalogue.items()}
     inner = _parse(raw, where, scope, in_node=of_node, depth=0)

@@ -1,4 +1,4 @@
-"""Checks all data files of the project, so that a mistake shows before a run."""
+"""Validates the project's data files, so that mistakes are reported before a run starts."""
 
 from __future__ import annotations
 

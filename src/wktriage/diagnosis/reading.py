@@ -1,7 +1,9 @@
-"""Runs the steps of a diagnosis: signals, detectors, decision and advice.
+"""Runs the complete analysis of a bundle.
 
-Each step takes values and returns one: ``Bundle`` -> ``SignalSet`` and findings -> ``Observations``
--> ``Decision`` -> ``Advice``.
+1. Calculate the signals, such as latencies and error counts.
+2. Run the detectors, which look for suspicious code.
+3. Choose the most likely cause of any problem.
+4. Propose the next experiment.
 """
 
 from __future__ import annotations
@@ -25,10 +27,12 @@ from wktriage.diagnosis.findings.traced import TracedPair
 
 @dataclass(frozen=True)
 class Reading:
-    """The results of all steps for one bundle.
+    """The complete result of analyzing one bundle.
 
-    ``compared`` and ``since_oldest`` compare its costs with those of its newest and its oldest
-    reference run. ``paths`` are the critical paths from its execution traces.
+    Attributes:
+        compared: The comparison with the newest reference run.
+        since_oldest: The comparison with the oldest reference run.
+        paths: The critical paths of the messages, taken from execution traces.
     """
 
     decision: Decision
@@ -40,9 +44,13 @@ class Reading:
 
 
 def read(bundle: Bundle, reference: Bundle | None = None) -> Reading:
-    """Run all steps of the diagnosis. A ``reference`` replaces the one that the bundle has.
+    """Analyze a bundle, and return the diagnosis together with advice on the next step.
 
-    Raises UsageError if nothing in a set of standalone files is recognized.
+    By default, the run is compared with the reference run recorded in the bundle. Pass
+    ``reference`` to compare it with a different run.
+
+    Raises:
+        UsageError: The input consists of standalone files, and none of them has a known format.
     """
     signal_set = signals.compute(bundle)
     paths = summary.paths_with_reference(bundle, reference)
@@ -83,7 +91,7 @@ def _observe(bundle: Bundle, signal_set: SignalSet, found: Sequence[Finding]) ->
 
 
 def decide(bundle: Bundle, observed: Observations, paths: TracedPair | None) -> Decision:
-    """Return the decision for the run or the standalone files in a bundle."""
+    """Diagnose a bundle, which can contain either a complete run or standalone files."""
     if bundle.is_standalone:
         return standalone.decide(bundle, observed, has_traces=paths is not None)
     return result.decide(bundle, observed)

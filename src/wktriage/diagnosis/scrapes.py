@@ -88,7 +88,7 @@ class _Scrape:
         return max(self._names) if any(name.startswith("go_") for name in self._names) else ""
 
     def covers(self, point: Point) -> bool:
-        """Return whether this scrape would contain the series if the node had exported it."""
+        """Return whether this scrape, which may be an excerpt, has the section for a metric."""
         return point.name in self._names or point.name < self._whole_until
 
     def cite(self, bundle: Bundle, point: Point) -> Citation:
@@ -105,7 +105,7 @@ class _Interval(NamedTuple):
 
     @property
     def is_partial(self) -> bool:
-        """Whether one of two scrapes lacks some of WuKongIM's series that the other has."""
+        """Whether the first or last scrape is an excerpt that omits metrics found in the other."""
         return self.first is not None and not all(
             other.covers(point)
             for one, other in ((self.first, self.last), (self.last, self.first))
@@ -118,7 +118,10 @@ class _Interval(NamedTuple):
 
 
 class Timer(NamedTuple):
-    """The count and mean duration (seconds) of an operation, overall and by node."""
+    """The number of times that an operation ran, and its mean duration in seconds.
+
+    ``mean`` covers all nodes, and ``by_node`` contains the mean for each node.
+    """
 
     name: str
     observations: float
@@ -128,7 +131,11 @@ class Timer(NamedTuple):
 
 
 class Queue(NamedTuple):
-    """The items in a node's queue at the last scrape, and at the first if there is one."""
+    """The length of a queue on one node.
+
+    ``length`` comes from the last metrics scrape. ``before`` comes from the first scrape, and is
+    None if no earlier value is available.
+    """
 
     name: str
     node: str
@@ -139,16 +146,18 @@ class Queue(NamedTuple):
 
 @dataclass(frozen=True)
 class ScrapedTimes:
-    """The latencies and queues in a set of scrapes, each sorted with the longest first.
+    """The latencies and queue lengths that were calculated from scrapes of ``/metrics``.
+
+    Latencies and queues are sorted in descending order.
 
     Attributes:
-        since_start: The nodes without an earlier scrape of the same process.
-        stages: The latencies of the known stages of a message.
-        timers: The duration histograms, except for waits in worker pools.
-        waits: The waits in the queues of worker pools.
+        since_start: The nodes with only one usable scrape. Their values cover their entire uptime.
+        stages: The latency of each known stage of message processing.
+        timers: The means of all duration histograms, except for waits in worker pools.
+        waits: The time that tasks wait in the queue of each worker pool.
         scrapes: The number of scrapes that were read.
-        partial: The nodes whose two scrapes have only some series in common.
-        unused: The names of the scrapes that contributed to no result.
+        partial: The nodes whose first and last scrapes contain different sets of metrics.
+        unused: The names of the scrapes that were not used.
     """
 
     nodes: Sequence[str]
@@ -164,12 +173,15 @@ class ScrapedTimes:
 
 
 def from_standalone_files(bundle: Bundle) -> ScrapedTimes:
-    """Return stage latencies and queues from standalone scrapes of any nodes, in any order."""
+    """Calculate latencies and queue lengths from ``/metrics`` files that the user supplied.
+
+    The files can come from different nodes and can be in any order.
+    """
     return bundle.once("scraped times", lambda: _measure(bundle, bundle.scrapes))
 
 
 def of_run(bundle: Bundle) -> ScrapedTimes:
-    """Return stage times and queues from the scrapes at both ends of a run's window."""
+    """Calculate latencies and queue lengths from a run's first and last metrics scrapes."""
     ends = (file for file in bundle.files if re.fullmatch(r"metrics/[^/]+\.prom", file))
     return _measure(bundle, ends)
 

@@ -55,9 +55,10 @@ _PATHS = {
 
 
 def decide(bundle: Bundle, observed: Observations, *, has_traces: bool) -> Decision:
-    """Return the decision for standalone files.
+    """Diagnose logs, dumps or profiles that were supplied without a complete run.
 
-    If there are execution traces and no crash, the findings to fix come from the critical path.
+    If the files include execution traces and show no crash, the suggested fixes are the waits that
+    delay messages in those traces.
     """
     diagnosis = _classified(rules.decide(observed))
     if has_traces and not any(finding.kind == "panic" for finding in observed.findings):
@@ -69,7 +70,11 @@ def decide(bundle: Bundle, observed: Observations, *, has_traces: bool) -> Decis
 
 
 def choose_hypothesis(decision: Decision) -> str:
-    """Return the name of the hypothesis about a crash, or of the one that asks for more files."""
+    """Return the ID of the hypothesis to report for standalone files.
+
+    The ID is "pasted_crash" if the top finding is a crash. Otherwise, it is "collect_more", which
+    asks the user for more evidence.
+    """
     crashed = any(finding.kind == "panic" for finding in decision.listed[:1])
     return (StandaloneHypothesis.CRASH if crashed else StandaloneHypothesis.COLLECT_MORE).value
 
@@ -85,9 +90,10 @@ def _classified(diagnosis: Diagnosis) -> Diagnosis:
 
 
 def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:
-    """Rank the findings of standalone files, starting with the most relevant to the user.
+    """Return the findings from standalone files, sorted by relevance.
 
-    Raises UsageError if there is no profile or trace, and no line that was understood.
+    Raises:
+        UsageError: None of the files contains data in a known format.
     """
     lines = lines_read(bundle)
     nothing = lines.total() == lines[UNKNOWN] and not (findings or profile_count(bundle))
@@ -102,7 +108,7 @@ def understood(bundle: Bundle, findings: Sequence[Finding]) -> list[Finding]:
 
 
 def is_on_path(finding: Finding) -> bool:
-    """Return whether execution traces show a finding."""
+    """Return whether a finding describes a wait that was measured in an execution trace."""
     return any(isinstance(fact, OnPath) for fact in finding.facts)
 
 
@@ -113,7 +119,10 @@ def _of_one_process(crash: Finding) -> Finding:
 
 
 def lines_read(bundle: Bundle) -> Counter[str]:
-    """Count the parsed lines by their recognized format. Blank lines are not counted."""
+    """Count how many input lines have each format, such as log entry or stack trace.
+
+    Blank lines are not counted.
+    """
 
     def count() -> Counter[str]:
         kinds = Counter(dict.fromkeys((LOG, STACK, TABLE, BENCHMARK, UNKNOWN), 0))
@@ -133,7 +142,10 @@ def lines_read(bundle: Bundle) -> Counter[str]:
 
 
 def only_searched(bundle: Bundle) -> bool:
-    """Return whether a file is so long that its end was only searched instead of parsed."""
+    """Return whether any text file is too long to be parsed completely.
+
+    Lines beyond ``MAX_PARSED_LINES`` are only searched for known patterns.
+    """
     return any(
         any(islice(bundle.lines(file), traces.MAX_PARSED_LINES, None)) for file in bundle.texts
     )

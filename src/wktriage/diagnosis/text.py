@@ -1,4 +1,4 @@
-"""Formats values for people. Texts from evidence are redacted, shortened and made printable."""
+"""Formats values for display, and removes secrets and control characters from text."""
 
 from __future__ import annotations
 
@@ -16,12 +16,18 @@ BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|(?:m?s|[kMG]B)\b)")
 
 
 def clean(value: object, cap: int = TEXT_CAP) -> str:
-    """Return evidence as one printable line of at most ``cap`` characters, without secrets."""
+    """Convert untrusted text to a single line that is safe to display.
+
+    Secrets and control characters are removed, and the result is truncated to ``cap`` characters.
+    """
     return _one_line(value, cap, redact_text)
 
 
 def worded(value: object, cap: int = TEXT_CAP) -> str:
-    """Like :func:`clean`, but for our own sentences, in which quoted evidence is already clean."""
+    """Convert a message written by wktriage to one printable line of up to ``cap`` characters.
+
+    If the message quotes untrusted text, pass that text through :func:`clean` first.
+    """
     return _one_line(value, cap, redact_sentence)
 
 
@@ -47,7 +53,7 @@ _SIZES = ((1e9, "GB"), (1e6, "MB"), (1e3, "kB"))
 
 
 def show(value: Value, unit: str = "") -> str:
-    """Format a value with its unit for display; None is "unknown"."""
+    """Format a value with its unit for display. None is shown as "unknown"."""
     if value is None:
         return "unknown"
     if isinstance(value, bool):
@@ -74,11 +80,14 @@ def rough_percent(share: float) -> str:
 
 
 def counted(number: float, one: str, many: str = "") -> str:
-    """Return a number with its noun, such as ``290 sends``. ``many`` is an irregular plural."""
+    """Format a number with a singular or plural noun, such as "1 send" or "290 sends".
+
+    ``one`` is the singular form. ``many`` is the plural form, which defaults to ``one + "s"``.
+    """
     return f"{show(number)} {one if number == 1 else many or one + 's'}"
 
 
 def join(names: Iterable[str]) -> str:
-    """Return ``a, b and c``; empty names are left out."""
+    """Join names into a phrase such as "a, b and c". Empty names are skipped."""
     items = [name for name in names if name]
     return " and ".join([", ".join(items[:-1]), items[-1]] if len(items) > 1 else items)

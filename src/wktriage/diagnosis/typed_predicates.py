@@ -29,15 +29,23 @@ _QUANTIFIERS = ("any_node", "all_nodes", "seen")
 
 
 def parse(text: str, what: str, catalogue: Catalogue) -> Predicate:
-    """Parse a predicate; ``what`` is the start of error messages.
+    """Parse a condition such as ``send_errors == 0`` into a ``Predicate``.
 
-    Raises UsageError for invalid text and unknown signals.
+    Raises:
+        UsageError: The syntax is invalid or a signal is unknown. The ``what`` argument is used as
+            the prefix of the error message.
     """
     return predicates.parse(tree(text, what), what, catalogue)
 
 
 def tree(text: str, what: str) -> Mapping[str, Any]:
-    """Parse a predicate into its form as a mapping. Raises UsageError."""
+    """Convert a condition from text to nested dictionaries.
+
+    For example, ``send_errors == 0`` becomes ``{"signal": "send_errors", "op": "==", "value": 0}``.
+
+    Raises:
+        UsageError: The syntax is invalid. The ``what`` argument is used as the message prefix.
+    """
     if not text.strip():
         raise UsageError(f"{what}: is empty; an example is 'achieved_rate_ratio >= 0.95'")
     if len(text) > _LONGEST:

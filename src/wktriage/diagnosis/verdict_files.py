@@ -16,9 +16,11 @@ NAME = "verdict.json"
 
 
 def decode(raw: object, where: str) -> Verdict:
-    """Return parsed JSON as a verdict.
+    """Validate parsed JSON data, and return it as a ``Verdict``.
 
-    Raises UsageError, beginning with ``where``, if it is not a verdict of this version.
+    Raises:
+        UsageError: The data does not match the current verdict format. The ``where`` argument names
+            the source of the data in the error message.
     """
     try:
         return checked(raw, Verdict, f"{where} is not a valid verdict")
@@ -27,7 +29,10 @@ def decode(raw: object, where: str) -> Verdict:
 
 
 def from_variable(value: object, where: str) -> Verdict:
-    """Like ``decode``, but for an Ansible variable, which has lazy containers and tagged values."""
+    """Validate an Ansible variable, and return it as a ``Verdict``.
+
+    Ansible wraps values in its own types, so the variable is first converted to plain JSON data.
+    """
     return decode(json.loads(json.dumps(value, default=str)), where)
 
 
@@ -37,7 +42,7 @@ def read(file: Path) -> Verdict:
 
 
 def stored(directory: Path) -> Verdict | None:
-    """Return the verdict.json of a directory; None if it is missing, damaged or outdated."""
+    """Read verdict.json from a directory, or return None if it is missing, damaged or outdated."""
     try:
         return read(directory / NAME) if (directory / NAME).is_file() else None
     except UsageError:
@@ -45,18 +50,19 @@ def stored(directory: Path) -> Verdict | None:
 
 
 def dump(verdict: Verdict) -> bytes:
-    """Format verdict.json: sorted keys, two spaces, one final newline.
+    """Serialize a verdict as indented JSON with sorted keys and a final newline.
 
-    Control characters are escaped, so that it is safe to print the file in a terminal.
+    Control characters are escaped, so the result is safe to print in a terminal.
     """
     text = json.dumps(verdict, sort_keys=True, indent=2, ensure_ascii=False, allow_nan=False)
     return (json_visible(text) + "\n").encode("utf-8", errors="backslashreplace")
 
 
 def write(directory: Path, verdict: Verdict, *, dry: bool = False) -> bool:
-    """Write verdict.json into ``directory``; return whether it changed.
+    """Write verdict.json to a directory, and return whether the file's content changed.
 
-    With ``dry``, nothing is written. Raises UsageError or InfraError when writing fails.
+    If ``dry`` is true, only report whether the content would change. Raises UsageError or
+    InfraError if the file cannot be written.
     """
     file = directory / NAME
     data = dump(verdict)
@@ -70,9 +76,12 @@ def write(directory: Path, verdict: Verdict, *, dry: bool = False) -> bool:
 
 
 def target(bundle: Path, out: Path | None, runs_dir: Path) -> Path:
-    """Return the directory for generated files: ``out``, or the bundle if it is the user's own run.
+    """Return the directory in which the verdict and other generated files should be saved.
 
-    Raises UsageError if ``out`` is None and the bundle is not a directory inside ``runs_dir``.
+    The directory is ``out`` if given, and otherwise the bundle's own directory.
+
+    Raises:
+        UsageError: ``out`` is None and the bundle is not a directory inside ``runs_dir``.
     """
     if out is not None:
         return out
@@ -85,10 +94,7 @@ def target(bundle: Path, out: Path | None, runs_dir: Path) -> Path:
 
 
 def is_ours(bundle: Path, runs_dir: Path) -> bool:
-    """Return whether a bundle is really inside the directory of runs.
-
-    Only the resolved path is checked, because a bundle's content is untrusted.
-    """
+    """Return whether a bundle is located inside ``runs_dir`` after resolving symbolic links."""
     try:
         return runs_dir.resolve(strict=True) in bundle.resolve(strict=True).parents
     except (OSError, RuntimeError):

@@ -58,9 +58,10 @@ def _is_tar(file: Path) -> bool:
 
 @contextmanager
 def opened(bundle: Path) -> Iterator[Path]:
-    """Yield a bundle's directory. An archive or other file is converted to a temporary bundle.
+    """Yield the path of a bundle directory for the given input.
 
-    Raises UsageError when the archive is damaged or unsafe.
+    A directory is yielded unchanged. An archive or any other file is first converted to a temporary
+    bundle. Raises UsageError if an archive is damaged or unsafe.
     """
     if not bundle.is_file():
         yield bundle
@@ -73,21 +74,29 @@ def opened(bundle: Path) -> Iterator[Path]:
 def open_input(
     paths: Sequence[Path], runs_dir: Path | None = None, say: Callable[[str], object] = str
 ) -> Iterator[Path]:
-    """Yield a bundle for any input: a run, a tool's output, an archive, or standalone files.
+    """Convert the user's input to a bundle if necessary, and yield the bundle's directory.
 
-    The output directory of a WuKongIM tool is converted to a bundle in ``runs_dir``, or to a
-    temporary bundle if ``runs_dir`` is None. ``say`` is called with messages for the user, such as
-    which rate was chosen. Raises UsageError if the input can't be read.
+    Args:
+        paths: A bundle, an archive, the output of a WuKongIM load tool, or standalone files such as
+            logs.
+        runs_dir: The directory in which to save a bundle that is converted from load tool output.
+            By default, the bundle is temporary.
+        say: A callback that receives messages for the user.
+
+    Raises:
+        UsageError: The input cannot be read.
     """
     with tempfile.TemporaryDirectory(prefix="wktriage-") as temporary, redaction.input_scope():
         yield _to_bundle(paths, Path(temporary), runs_dir, say)
 
 
 def unpack_cached(archive: Path, cache: Path) -> Path:
-    """Return the bundle of an archive, unpacked into ``cache`` if it isn't there yet.
+    """Unpack the archive of a run into a cache directory, and return the bundle's path.
 
-    Raises UsageError if the archive is damaged or unsafe, or does not contain a run. Standalone
-    files are never cached, because they are not redacted.
+    If the same archive was unpacked before, the cached bundle is reused.
+
+    Raises UsageError if the archive is damaged or unsafe. An archive that contains only standalone
+    files is also rejected, because those files would be cached without redaction.
     """
     with archive.open("rb") as file:
         digest = hashlib.file_digest(file, "sha256").hexdigest()[:12]

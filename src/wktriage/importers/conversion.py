@@ -38,9 +38,15 @@ MOST_NODES = 100
 
 @dataclass(frozen=True)
 class Clients:
-    """The results of ``wkbench run``. ``load`` is as in load.json, ``window`` in epoch seconds.
+    """The client-side results of a ``wkbench run`` load test.
 
-    ``addresses`` are those of the nodes' APIs.
+    Attributes:
+        load: The measurements, in the format of load.json.
+        scenario: The scenario that defines the success criteria.
+        workload: The workload settings of the test.
+        window: The start and end of the measurement, in epoch seconds.
+        addresses: The API addresses of the nodes.
+        failed: True if wkbench reported a failure or sent too few of the planned messages.
     """
 
     load: Mapping[str, Any]
@@ -58,9 +64,10 @@ def from_prometheus(
     end: float,
     baseline: Mapping[str, Any] | None = None,
 ) -> Path:
-    """Make a bundle in ``runs_dir`` from Prometheus data from start to end (epoch seconds).
+    """Create a bundle from the metrics in a Prometheus server, and return the bundle's path.
 
-    Raises the same errors as :func:`prometheus.fetch`.
+    The bundle is created in ``runs_dir``. ``start`` and ``end`` give the time range in epoch
+    seconds. Raises the same errors as :func:`prometheus.fetch`.
     """
     with tempfile.TemporaryDirectory(prefix="wktriage-") as work:
         nodes, selector = prometheus.fetch(server, Path(work), start, end)
@@ -79,11 +86,12 @@ def from_client_report(clients: Clients, runs_dir: Path) -> Path:
 def from_load_tool(
     folder: Path, runs_dir: Path, clients: Clients | None = None, rate: str | None = None
 ) -> Path | None:
-    """Make a bundle in ``runs_dir`` from the output folder of a WuKongIM load tool.
+    """Convert the output folder of a WuKongIM load tool to a bundle in ``runs_dir``.
 
-    If the tool ran several rates, ``rate`` selects the subdirectories of one. Returns None if the
-    folder is not the output of a load tool. Raises UsageError if it has several runs or an
-    incomplete run.
+    If the tool tested several message rates, ``rate`` selects the rate to import.
+
+    Returns the path of the bundle, or None if the folder is not the output of a load tool. Raises
+    UsageError if the folder contains several runs or an incomplete run.
     """
     finals = filter(None, map(_FINAL_SCRAPE.match, EvidenceFiles(folder).files))
     roots = sorted({match[1] for match in finals})
@@ -190,11 +198,21 @@ def make(
     scenario: scenarios.Scenario | None = None,
     code: tuple[str | None, str | None] = (None, None),
 ) -> Path:
-    """Move the directory ``evidence``, which has a bundle's layout, into a new bundle.
+    """Create a bundle from imported evidence, and return the bundle's path.
 
-    ``window`` is in epoch seconds, ``project`` names the cluster, ``settings`` are the nodes' WK_
-    variables. ``scenario`` has the criteria if there are no ``clients``, ``code`` is the commit
-    and the hash of the server's binary. Raises the same errors as :func:`assemble`.
+    Raises the same errors as :func:`assemble`.
+
+    Args:
+        runs_dir: The directory in which to create the bundle.
+        evidence: A directory of files in the bundle layout. The files are moved, not copied.
+        window: The start and end of the measurement, in epoch seconds.
+        nodes: The nodes of the cluster.
+        project: The name of the cluster.
+        settings: The ``WK_*`` environment variables of the nodes.
+        clients: The results of the load generator, if available.
+        scenario: The scenario that defines the success criteria. It is ignored if ``clients`` is
+            given.
+        code: The server's git commit and the hash of its binary.
     """
     scenario = clients.scenario if clients else scenario or scenarios.load(SCENARIO)
     bundle_dir = runs_dir / new_bundle_id(scenario.name)

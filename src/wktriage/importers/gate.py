@@ -1,7 +1,7 @@
-"""Converts the directory that WuKongIM's pull request gate uploads into a bundle.
+"""Converts the output of the gate, WuKongIM's load test for pull requests, into a bundle.
 
-The nodes' scrapes, logs and profiles are renamed to the bundle layout, and the gate's reports are
-stored in ``gate/``. Binaries, node data and files copied from the checkout are not imported.
+The nodes' metrics, logs and profiles are renamed to match the bundle layout. The gate's reports are
+stored in ``gate/``. Binaries, node data and configuration files are not imported.
 """
 
 from __future__ import annotations
@@ -55,15 +55,20 @@ one host."""
 
 
 def roots(paths: Iterable[str]) -> list[str]:
-    """Return the directories in ``paths`` that hold a gate run. Each is "" or ends with a slash."""
+    """Find the output directories of WuKongIM's CI load test in a list of file paths.
+
+    The directories are returned as path prefixes. For example, "out/local-step.json" gives "out/".
+    The prefix of the top-level directory is an empty string.
+    """
     marked = ((path, mark) for path in paths for mark in _MARKS if f"/{path}".endswith(f"/{mark}"))
     return sorted({path.removesuffix(mark) for path, mark in marked})
 
 
 def find(folder: Path) -> Path | None:
-    """Return the directory of a gate run at or below ``folder``, or None if there is none.
+    """Search a directory tree for the output directory of WuKongIM's CI load test (the gate).
 
-    Bundles that were converted from a gate run are ignored. Raises UsageError for several runs.
+    Output that is already part of a bundle is ignored. Returns None if no run is found. Raises
+    UsageError if several runs are found.
     """
     # A converted bundle has the same marker files, so it must be excluded.
     marked = roots(EvidenceFiles(folder).files)
@@ -76,9 +81,10 @@ def find(folder: Path) -> Path | None:
 
 
 def to_bundle(folder: Path, runs_dir: Path) -> Path | None:
-    """Make a bundle in ``runs_dir``; None if the gate ended before it started its load.
+    """Convert the output of WuKongIM's CI load test (the gate) to a bundle in ``runs_dir``.
 
-    Raises UsageError if the evidence is too large, or nothing says when it was measured.
+    Returns the path of the bundle, or None if the test ended before it generated any load. Raises
+    UsageError if the evidence exceeds 2 GiB, or if the measurement window cannot be determined.
     """
     files = EvidenceFiles(folder)
     files.keep_only([file for file in files.files if not file.startswith(NO_EVIDENCE)])

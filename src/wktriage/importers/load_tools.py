@@ -1,7 +1,8 @@
-"""Makes a bundle from the folder of a WuKongIM load tool, with what its clients measured.
+"""Converts the output of WuKongIM's load tools, including client-side results, into a bundle.
 
-``wkbench run`` leaves report.json. The bench scripts leave one for each rate, in
-``reports/RATE-qps``, and the nodes' evidence in ``metrics/RATE`` and ``pprof/run/RATE``.
+``wkbench run`` writes a single report.json. WuKongIM's benchmark scripts test several message
+rates, and write a report for each rate to ``reports/RATE-qps``. The scripts store the nodes'
+metrics in ``metrics/RATE`` and their profiles in ``pprof/run/RATE``.
 """
 
 from __future__ import annotations
@@ -51,11 +52,13 @@ class _Report(msgspec.Struct):
 
 
 def bundle_of(folder: Path, runs_dir: Path, say: Callable[[str], object]) -> Path | None:
-    """Make a bundle in ``runs_dir``; None if the folder is not that of a load tool.
+    """Convert the output folder of a WuKongIM load tool to a bundle in ``runs_dir``.
 
-    If the tool ran several rates, the lowest failed rate is used, or the highest rate if all
-    passed. The choice is reported through ``say``. Raises UsageError if the folder has several runs
-    or an incomplete run.
+    If the tool tested several message rates, the lowest rate that failed is imported. If all rates
+    passed, the highest rate is imported. The ``say`` callback receives a message about this choice.
+
+    Returns the path of the bundle, or None if the folder is not the output of a load tool. Raises
+    UsageError if the folder contains several runs or an incomplete run.
     """
     files = EvidenceFiles(folder)
     if files.exists(REPORT) and files.exists("diagnostic-summary.json"):

@@ -1,6 +1,7 @@
-"""Exports a past window from a Prometheus that scraped the cluster, as files of a bundle.
+"""Downloads a cluster's past metrics from Prometheus, and saves them as bundle files.
 
-Each scrape is queried at its own time, so that it has exactly the values that the node returned.
+The queries use the exact timestamps of the original scrapes, so the files contain the same values
+that the nodes reported.
 """
 
 from __future__ import annotations
@@ -42,10 +43,16 @@ Scrapes = dict[float, Target | None]
 
 
 def fetch(server: Prometheus, folder: Path, start: float, end: float) -> tuple[list[Node], str]:
-    """Write a window (epoch seconds) to ``folder``, and return the nodes and their label selector.
+    """Download a cluster's metrics for a time range from Prometheus into ``folder``.
 
-    Raises UsageError unless exactly one cluster matches and has data up to the end of the window.
-    Raises InfraError if Prometheus does not respond.
+    ``start`` and ``end`` are in epoch seconds.
+
+    Returns:
+        The nodes of the cluster, and the label selector that identifies the cluster.
+
+    Raises:
+        UsageError: No cluster or several clusters match, or the data ends too early.
+        InfraError: Prometheus does not respond.
     """
     targets = prometheus_targets.find(server, start, end)
     ids = {target.node_id for target in targets}

@@ -1,4 +1,4 @@
-"""Queries a Prometheus. Its address and credentials never appear in an error."""
+"""A client for the Prometheus HTTP API. Error messages never include the URL or credentials."""
 
 from __future__ import annotations
 
@@ -26,7 +26,11 @@ Series = list[dict[str, Any]]
 
 @dataclass(frozen=True)
 class Prometheus:
-    """A server, and the label matchers (without braces) that select one cluster in it."""
+    """A client for querying a Prometheus server.
+
+    ``selector`` contains the label matchers that identify one WuKongIM cluster, such as
+    ``job="prod"``.
+    """
 
     url: str = field(repr=False)
     selector: str = ""
@@ -34,7 +38,11 @@ class Prometheus:
 
     @classmethod
     def checked(cls, url: str, selector: str, environment: Mapping[str, str]) -> Prometheus:
-        """Check the user's input, and take credentials from the environment. Raises UsageError."""
+        """Create a client from the URL and label selector that the user entered.
+
+        Credentials are read from the ``WKTRIAGE_PROMETHEUS_*`` variables in ``environment``. Raises
+        UsageError if the URL, the selector or the credentials are malformed.
+        """
         if not _is_url(url):
             raise UsageError(
                 "--prometheus needs a URL such as http://127.0.0.1:9090. To pass credentials, set "
@@ -46,9 +54,14 @@ class Prometheus:
         return cls(url, selector, _authorization(environment))
 
     def ask(self, expression: str, end: float, **span: float) -> Series:
-        """Return the result of a query at ``end`` (epoch seconds), or with ``span`` over a range.
+        """Run a PromQL query and return the resulting series.
 
-        Raises UsageError when access is denied, InfraError without a usable response.
+        By default, this method runs an instant query at the time ``end``, in epoch seconds. For a
+        range query, also pass the keyword arguments ``start`` and ``step``.
+
+        Raises:
+            UsageError: Prometheus denied access.
+            InfraError: Prometheus returned no usable response.
         """
         times = {**span, "end": end} if span else {"time": end}
         path = f"/api/v1/query{'_range' if span else ''}?"

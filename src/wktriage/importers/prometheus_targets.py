@@ -1,4 +1,4 @@
-"""Finds the targets of one WuKongIM cluster in a Prometheus, including those that are down."""
+"""Finds the Prometheus scrape targets of a WuKongIM cluster, including nodes that are down."""
 
 from __future__ import annotations
 
@@ -44,19 +44,24 @@ class Target:
 
     @property
     def address(self) -> str:
-        """Host and port, unless the label was rewritten."""
+        """The target's ``instance`` label, which is normally "host:port"."""
         return self.labels.get("instance", "unknown")
 
     def matchers(self, names: Iterable[str]) -> str:
-        """Return PromQL matchers, without braces, for the target's labels that are in ``names``."""
+        """Format the selected labels of this target as PromQL matchers.
+
+        For example, the names ``["job", "env"]`` could give ``job="wk",env="prod"``. Labels that
+        the target does not have are skipped.
+        """
         own = (name for name in names if name in self.labels)
         return ",".join(f"{n}={json.dumps(self.labels[n], ensure_ascii=False)}" for n in own)
 
 
 def find(server: Prometheus, start: float, end: float) -> list[Target]:
-    """Return the cluster's targets; a node whose labels changed has several.
+    """Return the Prometheus scrape targets of the WuKongIM cluster in a time range.
 
-    Raises UsageError when there is no cluster in the window (epoch seconds), or more than one.
+    ``start`` and ``end`` are in epoch seconds. If a node's labels changed, the node appears as
+    several targets. Raises UsageError unless exactly one cluster is found.
     """
     span = f"{round(end - start) + LOOK_BACK}s"
     # Recent ones first: an address may have belonged to another node before.

@@ -49,9 +49,9 @@ class Label(Declared, frozen=True):
 
 
 def read(path: Path) -> list[Label]:
-    """Return the labels in a file.
+    """Read all labels from a labels.jsonl file.
 
-    Raises UsageError for an invalid row, with file, line, key and a suggestion.
+    Raises UsageError if a line is invalid. The error message identifies the line and the key.
     """
     labels = []
     for number, line in enumerate(path.read_text("utf-8").splitlines(), 1):

@@ -1,9 +1,11 @@
-"""Finds and unpacks recorded incidents, and checks what a replay of them can do.
+"""Finds and unpacks recorded incidents, and validates requests to replay them.
 
-Each ``incidents/<id>.tar.xz`` is a bundle, and ``incidents/labels.jsonl`` records what really
-happened in it. The labels are stored outside the archives so that the analysis cannot see them. The
-incidents in ``incidents/shared/`` use WuKongIM's plain layout and were recorded without a baseline
-run, so their labels name a healthy recording as a substitute.
+An incident is a recorded run whose problem is known. Its evidence is in ``incidents/<id>.tar.xz``,
+and its correct diagnosis (the label) is in ``incidents/labels.jsonl``. The labels are stored
+outside the archives so that the analysis cannot see them.
+
+The incidents in ``incidents/shared/`` use the file layout of WuKongIM's own triage script. They
+were recorded without a baseline run, so their labels name a healthy recording as a substitute.
 """
 
 from __future__ import annotations
@@ -57,7 +59,11 @@ _STACK_INPUTS = ("image", "git_revision", "git_diff_sha256", "node_config_sha256
 
 
 class Incident(labels.Label, frozen=True, kw_only=True):
-    """A recorded incident: its label and archive. ``shared`` ones are in the plain layout."""
+    """A recorded run, together with its correct diagnosis and the path of its archive.
+
+    ``shared`` is true for the incidents in ``incidents/shared/``, which use the file layout of
+    WuKongIM's own triage script.
+    """
 
     title: str
     archive: Path
@@ -70,9 +76,10 @@ class Incident(labels.Label, frozen=True, kw_only=True):
 
 @dataclass(frozen=True)
 class Recorded:
-    """The settings with which an incident was recorded. A replay cannot change them.
+    """The settings with which an incident was recorded. A replay cannot change these settings.
 
-    ``duration_s`` is the length of its window, ``node_ids`` maps node names to WuKongIM's node ids.
+    ``duration_s`` is the length of the measurement window in seconds. ``node_ids`` maps node names
+    to WuKongIM's numeric node ids.
     """
 
     scenario: str
@@ -90,9 +97,10 @@ class Recorded:
 
 
 def list_incidents(root: Path) -> list[Incident]:
-    """Return the incidents in ``root`` (the directory ``incidents/``), shared ones last.
+    """Return all recorded incidents.
 
-    Raises UsageError for an invalid label.
+    ``root`` is the path of the ``incidents/`` directory. Incidents from its ``shared/``
+    subdirectory come last. Raises UsageError if a labels.jsonl file has an invalid entry.
     """
     incidents = []
     for directory in (root, root / "shared"):
@@ -105,7 +113,10 @@ def list_incidents(root: Path) -> list[Incident]:
 
 
 def find_incident(root: Path, name: str) -> Incident:
-    """Return the incident with this id. Raises UsageError with a suggestion if it is unknown."""
+    """Return the incident with the given name.
+
+    Raises UsageError if the name is unknown or the incident's archive is missing.
+    """
     known = list_incidents(root)
     for incident in known:
         if incident.bundle == name:
@@ -117,7 +128,10 @@ def find_incident(root: Path, name: str) -> Incident:
 
 
 def unpacked(incident: Incident, cache: Path) -> Path:
-    """Return the bundle of an incident, unpacked into ``cache`` if it isn't there yet."""
+    """Unpack an incident's archive into the cache, and return the bundle's directory.
+
+    If the archive was unpacked earlier, the cached copy is reused.
+    """
     return unpack_cached(incident.archive, cache)
 
 
@@ -176,10 +190,13 @@ def _stack_facts(bundle: Bundle, inputs: Mapping[str, Any]) -> dict[str, Any]:
 def check_request(
     incident: Incident, recording: Recorded, asked: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """Check a request against a recording, and return the parameters of the replay.
+    """Verify that a recording matches the user's options, and return the replay parameters.
 
-    ``asked`` has the user's extra vars: scenario, duration in seconds, mode, node_env, connect_rate
-    and workload knobs. Raises UsageError "not recorded: ..." if one differs from the recording.
+    ``asked`` contains the user's Ansible extra vars, such as the scenario and the duration in
+    seconds.
+
+    A replay can only reproduce the recorded run. If an option conflicts with the recording, the
+    function raises UsageError with a message that starts with "not recorded".
     """
 
     def refuse(what: str, holds: str) -> None:
@@ -254,11 +271,15 @@ def _default(root: Path, asked: Mapping[str, Any]) -> str:
 
 
 def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
-    """Find the incident for a request, and check the request with :func:`check_request`.
+    """Find and unpack the incident that the user asked for, and return the replay parameters.
 
-    ``project`` is the project directory. Adds ``bundle_dir`` (the unpacked recording)
-    and ``baseline_dir`` (the unpacked baseline, None if the incident has none). Raises UsageError
-    for a run that was interrupted, since its replay would be healthy or never begin.
+    ``project`` is the project directory, and ``asked`` contains the user's Ansible extra vars.
+
+    The result contains the parameters from :func:`check_request` and two paths. ``bundle_dir`` is
+    the unpacked incident. ``baseline_dir`` is its unpacked baseline run, or None if it has none.
+
+    Raises UsageError if no recording matches the request. The recording of an interrupted run is
+    also rejected, because a replay cannot reproduce the interruption.
     """
     root, cache = project / "incidents", cache_dir() / "incidents"
     incident = find_incident(root, str(asked.get("incident") or _default(root, asked)))
@@ -275,11 +296,15 @@ def replay_request(project: Path, asked: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def recording_for(project: Path, original: Bundle, inputs: Mapping[str, Any]) -> Incident:
-    """Return the incident that repeats the replay ``original`` with these fingerprint inputs.
+    """Find the recording to use when a replayed run is repeated, possibly with a changed setting.
 
-    The result is either the original incident or one of the ``treatments`` in its label. Other
-    incidents with equal inputs do not qualify, because they may contain a different fault. Raises
-    UsageError if no recording matches.
+    ``original`` is the bundle of the earlier replay, and ``inputs`` contains the settings for the
+    new run. If the settings are unchanged, the same incident is returned.
+
+    Otherwise, the function searches the recorded variants in that incident's ``treatments`` list.
+    Unrelated incidents are never used, because they could contain a different fault.
+
+    Raises UsageError if no recording matches.
     """
     names = (*_STACK_INPUTS, "scenario", "mode", "node_env", "workload", "connect_rate")
 

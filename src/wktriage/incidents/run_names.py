@@ -1,4 +1,4 @@
-"""Resolves run names to paths, for commands, playbooks and filters."""
+"""Converts between run names, such as ``latest`` or ``c506``, and the paths of the runs."""
 
 from __future__ import annotations
 
@@ -45,7 +45,12 @@ def run_path(name: str, runs_dir: Path | None = None) -> Path:
 
 
 def name_of(run: Path) -> str:
-    """Return the shortest name that identifies a run in a command without ``--runs-dir``."""
+    """Return the shortest name by which a user can refer to a run on the command line.
+
+    The preferred name is the last four characters of the run id, such as "c506". If that name is
+    ambiguous, the full id is used. A run outside the default runs directory is identified by its
+    path, and a recorded incident by its name.
+    """
     known, whole = by_name(runs_dirs()), run.resolve()
     ours = whole.parent == runs_dir().resolve() or whole.is_file()
     for name in (each for each in known if ours and known[each].resolve() == whole):
@@ -70,7 +75,11 @@ def permanent_directory(run: Path) -> Path:
 
 
 def by_name(places: Iterable[Path]) -> dict[str, Path]:
-    """Map incident names, the ids of the runs in ``places``, and ``latest`` to their paths."""
+    """Return a dictionary that maps every known run name to its path.
+
+    ``places`` lists the directories to search for runs. The keys are run ids, incident names and
+    "latest", which refers to the newest run.
+    """
     found = (file.parent for top in places for file in top.glob("[!.]*/manifest.json"))
     runs = {path.name: path for path in found}
     incidents = {

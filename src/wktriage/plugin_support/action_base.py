@@ -1,4 +1,7 @@
-"""Base class of all action plugins: checks arguments, reads the inventory, reports errors."""
+"""Base classes and helpers for wktriage's Ansible action plugins.
+
+They validate task arguments, read the inventory, and turn exceptions into task failures.
+"""
 
 from __future__ import annotations
 
@@ -83,7 +86,7 @@ def enter_task() -> None:
 
 
 class HostAction(ActionBase):  # type: ignore[misc]
-    """An action that calls one of our modules."""
+    """Base class for action plugins that run a wktriage module on the task's host."""
 
     def call_module(
         self, name: str, arguments: Mapping[str, Any], task_vars: dict[str, Any]
@@ -118,7 +121,7 @@ class HostAction(ActionBase):  # type: ignore[misc]
 
 
 class TriageAction(HostAction):
-    """Base class of the action plugins, which implement :meth:`act`."""
+    """Base class for wktriage's action plugins. Subclasses must implement :meth:`act`."""
 
     ARGUMENTS: ClassVar[dict[str, dict[str, Any]] | None] = None
     """The arguments, like a module's argument_spec; None if a module checks them itself."""
@@ -133,7 +136,10 @@ class TriageAction(HostAction):
     _requires_connection = False
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
-        """Check the arguments and act. A TriageError fails the task, without a traceback."""
+        """Validate the task's arguments and call :meth:`act`.
+
+        If a TriageError is raised, the task fails with the error's message and no traceback.
+        """
         enter_task()
         ensure_home_and_user()
         super().run(tmp, task_vars)
@@ -155,7 +161,10 @@ class TriageAction(HostAction):
 
     @abstractmethod
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        """Do the work and return the task's result. Must not change anything in check mode."""
+        """Perform the plugin's action and return the Ansible task result.
+
+        Implementations must not change anything in check mode.
+        """
 
     @property
     def dry(self) -> bool:
@@ -163,12 +172,15 @@ class TriageAction(HostAction):
         return bool(self._task.check_mode)
 
     def say(self, line: str) -> None:
-        """Print a line at once, below the heading of its phase."""
+        """Print an indented progress message immediately, without waiting for the task to end."""
         self.show_live("")  # clear the name of the task
         self._display.display(f"        {visible(commands.runnable(line))}")
 
     def show_live(self, text: str) -> None:
-        """Show a text on the terminal's last line until the next output; an empty one clears it."""
+        """Show a temporary status line that the next terminal output overwrites.
+
+        Pass an empty string to clear the line. Nothing is shown in CI or without a terminal.
+        """
         if not PLAIN:
             live = console.live(text, WIDTH)
             self._display.display(live, screen_only=True, newline=False)
@@ -176,20 +188,31 @@ class TriageAction(HostAction):
     def with_saved_settings(
         self, values: Mapping[str, Any], driver: str, *, announce: bool = True
     ) -> dict[str, Any]:
-        """Add the saved settings to a run's variables, and print which ones are used."""
+        """Return a copy of a run's variables, filling in missing values from the saved settings.
+
+        If ``announce`` is true, any notes about the settings are printed.
+        """
         found, lines = saved_settings.completed(values, drivers.named(driver))
         for line in lines if announce else ():
             self.say(line)
         return found
 
     def claim_runs_dir(self, values: Mapping[str, Any]) -> None:
-        """Raise UsageError if the run would use a default runs directory that is not trusted."""
+        """Raise UsageError if the default directory for runs might belong to someone else.
+
+        wktriage executes programs from that directory, so it must be trustworthy. A directory that
+        the user chose with ``--runs-dir`` is always accepted.
+        """
         default, named = runs_dir(), values.get("runs_dir")
         if not named or runs_dir(str(named)).resolve() == default.resolve():
             claim(default, named=bool(named))
 
     def remember(self, typed: Mapping[str, Any], *, only_check: bool) -> None:
-        """Save the user's settings. ``wktriage check`` saves them only with --remember."""
+        """Save the settings from the command line as defaults for later runs.
+
+        ``typed`` contains the user's extra vars. ``only_check`` is true for ``wktriage check``,
+        which saves the settings only if the user passes ``--remember``.
+        """
         replace = boolean(typed.get(saved_settings.REPLACE, False), strict=False)
         if not self.dry and (replace or not only_check):
             values, driver = known_variables(self._templar, {}, typed), self.request.driver
@@ -203,9 +226,10 @@ class TriageAction(HostAction):
                 self.say(line)
 
     def site(self, task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        """Return ``driver``, ``benchmark_host`` and ``hosts`` of the inventory's stack.
+        """Read the cluster's ``driver``, ``hosts`` and ``benchmark_host`` from the inventory.
 
-        ``benchmark_host`` allows deleting data, so only a boolean true counts, not a string.
+        The ``benchmark_host`` flag allows wktriage to delete data. For safety, only the boolean
+        ``true`` enables it, and strings such as "yes" do not.
         """
         flag = self._templar.template(task_vars.get("wk_benchmark_host"))
         return {
@@ -218,7 +242,11 @@ class TriageAction(HostAction):
 def known_variables(
     templar: Any, task_vars: Mapping[str, Any], typed: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """Return the variables of a request. Extra vars take precedence over the inventory."""
+    """Collect the options for a run from the command line and the inventory.
+
+    ``typed`` contains the user's extra vars, which take precedence over the inventory values in
+    ``task_vars``. Variables that are not wktriage options are ignored.
+    """
     found = {}
     for name in KNOWN:
         variable = name if name in UNPREFIXED_OPTIONS else f"wk_{name}"
@@ -230,9 +258,11 @@ def known_variables(
 
 
 def finishing_command(typed: Mapping[str, Any], request: Request, variables: Path) -> list[str]:
-    """Return the command that finishes an interrupted run, with the options of this playbook.
+    """Build the ``wktriage teardown`` command that cleans up if this run is interrupted.
 
-    Its extra vars are written to the file ``variables``. Passwords from prompts are left out.
+    The command reuses the inventory and connection options of the current playbook. This function
+    writes the extra vars for the command to the file ``variables``. Passwords that the user entered
+    at a prompt are not saved.
     """
     kept = {k: v for k, v in typed.items() if k in KNOWN or k.startswith(UNCHECKED_PREFIXES)}
     places = {
@@ -254,9 +284,11 @@ def finishing_command(typed: Mapping[str, Any], request: Request, variables: Pat
 
 
 def stack_options(typed: Mapping[str, Any]) -> dict[str, str]:
-    """Return the options of this playbook that a later command needs for the same cluster.
+    """Return the command-line options that a follow-up command needs to use the same cluster.
 
-    The result maps variable names to shell-quoted options. Secrets and saved settings are omitted.
+    ``typed`` contains the user's extra vars. The result maps each option name to shell-quoted text,
+    such as ``{"inventory": "-i processes"}``. Secrets are redacted, and options that match the
+    saved settings are omitted.
     """
     options, usual = {}, list(constants.DEFAULT_HOST_LIST)
     if inventories.is_default(usual):
@@ -287,7 +319,10 @@ def _values_of(option: str) -> list[str]:
 
 
 def stack_hosts(task_vars: Mapping[str, Any]) -> list[StackHost]:
-    """Return the stack's hosts in inventory order, followed by those that ``--limit`` excludes."""
+    """Return all hosts of the cluster from the Ansible inventory.
+
+    Hosts that ``--limit`` excludes come last and have ``in_play`` set to False.
+    """
     playing, hosts = task_vars["ansible_play_hosts_all"], []
     left_out = [n for n in task_vars["groups"].get("wk_stack", ()) if n not in playing]
     for name in [*playing, *left_out]:

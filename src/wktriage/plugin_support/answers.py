@@ -19,6 +19,10 @@ MISSING = (
 
 
 def published(**facts: Any) -> dict[str, Any]:
-    """Return the part of a task's result that publishes facts; later ones replace earlier ones."""
+    """Return a dict that publishes values as Ansible custom stats when added to a task result.
+
+    Each name gets a prefix, so ``exit_code=3`` is published as ``wktriage_exit_code``. Publishing
+    the same name again replaces the earlier value.
+    """
     data = {PREFIX + name: value for name, value in facts.items()}
     return {"ansible_stats": {"data": data, "per_host": False, "aggregate": False}}

@@ -1,4 +1,4 @@
-"""Formats terminal output: elapsed times, causes of failures, the verdict, live lines."""
+"""Formats elapsed times, task failures and temporary status lines for the terminal."""
 
 from __future__ import annotations
 
@@ -31,16 +31,17 @@ CAUSE_KEYS = (
 
 
 def is_plain(stream_is_tty: bool, env: Mapping[str, str] = os.environ) -> bool:
-    """Return whether to print plain lines: without a terminal, in CI, or with WKTRIAGE_PLAIN=1.
+    """Return whether to print plain lines instead of updating a status line in place.
 
-    Set ``WKTRIAGE_PLAIN=1`` when another program captures the output through a pseudo-terminal.
+    Plain output is used in CI, on a dumb terminal, and when the output is not a terminal. You can
+    also force it by setting ``WKTRIAGE_PLAIN=1``.
     """
     asked = env.get("WKTRIAGE_PLAIN") == "1" or env.get("TERM") == "dumb"
     return asked or bool(env.get("CI")) or not stream_is_tty
 
 
 def elapsed(seconds: float) -> str:
-    """Format a duration in seconds as ``m:ss`` (``h:mm:ss`` from one hour on)."""
+    """Format a duration as ``m:ss``, or as ``h:mm:ss`` if it is an hour or longer."""
     whole = max(0, int(seconds))
     hours, rest = divmod(whole, 3600)
     minutes, secs = divmod(rest, 60)
@@ -67,23 +68,27 @@ def cause_lines(result: Mapping[str, Any]) -> list[str]:
 
 
 def variable_options(**variables: object) -> dict[str, str]:
-    """Return the ``-e`` option of each variable that has a value, quoted for a shell."""
+    """Map each variable name to the shell-quoted command-line option that sets its value.
+
+    Variables with an empty or false value are omitted.
+    """
     return {name: options(**{name: value}) for name, value in variables.items() if value}
 
 
 def message(result: Mapping[str, Any]) -> str:
-    """Return only the message of a task's result, without secrets."""
+    """Return the ``msg`` field of an Ansible task result with any secrets redacted."""
     return runnable(redact_text(str(result.get("msg"))))
 
 
 def width() -> int:
-    """Return the columns to which text is wrapped."""
+    """Return the line width for wrapping text, which is never wider than the terminal."""
     return min(terminal_output.WIDTH, shutil.get_terminal_size((terminal_output.WIDTH, 24)).columns)
 
 
 def live(text: str, width: int) -> str:
-    """Return the escape sequence that shows ``text`` on a line that the next output overwrites.
+    """Format ``text`` as a temporary status line that the next terminal output overwrites.
 
-    ``width`` is the number of columns of the terminal. An empty text clears the line.
+    The text is truncated to fit a terminal that is ``width`` columns wide. An empty string clears
+    the line.
     """
     return f"\r\x1b[K{text[: max(0, width - 1)]}\r"

@@ -1,4 +1,10 @@
-"""Exit codes of a triage: 0 healthy, 3 a problem was found, 4 inconclusive, 5 hard stop."""
+"""Maps verdicts to process exit codes.
+
+- 0: The cluster is healthy.
+- 3: A problem was found.
+- 4: There is not enough evidence for a conclusion.
+- 5: The baseline (the initial smoke test) failed, which must be fixed first.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +16,11 @@ _BY_CATEGORY = {"healthy": 0, "insufficient_evidence": INCONCLUSIVE, "baseline_h
 
 
 def exit_code(verdict: Verdict, fail_on: str | None = None) -> int:
-    """Return the exit code for a verdict. With ``fail_on="findings"``, a finding is a problem."""
+    """Return the process exit code for a verdict.
+
+    A healthy verdict normally gives 0, even if it has findings (suggested code improvements). Pass
+    ``fail_on="findings"`` to get exit code 3 when there are findings.
+    """
     if has_standalone_crash(verdict) or has_grown(verdict):
         return PROBLEM
     found = fail_on == "findings" and verdict["findings"]

@@ -1,4 +1,7 @@
-"""Reads the variables of ``-e`` like Ansible, except that values may contain spaces."""
+"""Parses Ansible extra vars (``-e`` options).
+
+Unlike Ansible's own parser, this module accepts unquoted spaces in a ``name=value`` option.
+"""
 
 from __future__ import annotations
 
@@ -19,12 +22,15 @@ from wktriage.request.request import TEXTS
 
 
 def typed_variables(loader: Any) -> dict[str, Any]:
-    """Return the extra vars of the current playbook. ``loader`` caches their files."""
+    """Return the variables that the user passed to the current playbook with ``-e``.
+
+    ``loader`` is the Ansible DataLoader that reads any ``-e @file`` options.
+    """
     return _read(context.CLIARGS.get("extra_vars") or (), loader)
 
 
 def unencrypted() -> dict[str, Any]:
-    """Return the current playbook's extra vars, as far as they can be read without a vault."""
+    """Return the current playbook's extra vars, skipping invalid or vault-encrypted options."""
     variables: dict[str, Any] = {}
     for option in context.CLIARGS.get("extra_vars") or ():
         with suppress(UsageError):  # The playbook reports an invalid option later.
@@ -33,7 +39,11 @@ def unencrypted() -> dict[str, Any]:
 
 
 def checked(option: str) -> str:
-    """Return a value of ``-e`` to pass to ansible-playbook. Raises UsageError if it is invalid."""
+    """Validate the argument of one ``-e`` option and convert it for ansible-playbook.
+
+    Inline variables are converted to JSON, and ``@file`` is returned unchanged. Raises UsageError
+    if the syntax is invalid or the file does not exist.
+    """
     if not option.startswith("@"):
         return json.dumps(read([option]))
     if not Path(option[1:]).expanduser().exists():
@@ -42,7 +52,11 @@ def checked(option: str) -> str:
 
 
 def read(options: Iterable[str]) -> dict[str, Any]:
-    """Return the variables of several ``-e``; later ones take precedence. Raises UsageError."""
+    """Parse the arguments of several ``-e`` options into one dict of variables.
+
+    If a variable is set more than once, the last value wins. Raises UsageError if an option is
+    invalid.
+    """
     from ansible.parsing.dataloader import DataLoader  # takes a third of a second
 
     # Convert Ansible's own string types to str.

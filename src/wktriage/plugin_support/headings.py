@@ -26,10 +26,14 @@ _HEADINGS = {
 
 
 def heading(roles: Sequence[str], step: str, *, nodes: int | None, attached: bool) -> str | None:
-    """Return the progress heading for a step, or None to keep the previous heading.
+    """Return the progress heading for a playbook step, or None to keep the previous heading.
 
-    ``roles`` contains the current role, followed by the roles that included it. An ``attached``
-    cluster is never started or stopped, so the stack role has no headings for it.
+    Args:
+        roles: The current Ansible role, followed by the roles that included it.
+        step: The name of the step within the role, such as "started".
+        nodes: The number of nodes, if known, for headings such as "Starting 3 nodes".
+        attached: Whether wktriage only observes an existing cluster. If so, the headings about
+            starting and stopping the cluster are omitted.
     """
     if not roles or (attached and roles[0] == "stack"):
         return None

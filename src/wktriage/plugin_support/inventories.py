@@ -1,4 +1,8 @@
-"""Finds inventories: the project's by short name, others by path."""
+"""Locates Ansible inventories.
+
+A built-in inventory can be selected by a short name, such as ``compose``. Any other inventory is
+selected by its path.
+"""
 
 from __future__ import annotations
 
@@ -55,12 +59,19 @@ def default() -> str:
 
 
 def actual(sources: Iterable[str]) -> list[str]:
-    """Return Ansible's inventories, with :func:`default` in place of the one in ansible.cfg."""
+    """Return the inventory paths with the default placeholder replaced by a real inventory.
+
+    When the user omits ``-i``, ansible.cfg supplies a placeholder inventory. This function replaces
+    that placeholder with the result of :func:`default`.
+    """
     return [default() if is_default([each]) else each for each in sources]
 
 
 def is_default(sources: Iterable[str]) -> bool:
-    """Return whether the only source is the placeholder for the saved inventory."""
+    """Return whether ``sources`` contains only the default inventory from ansible.cfg.
+
+    Ansible uses that inventory when the user omits ``-i``.
+    """
     return [Path(each).resolve() for each in sources] == [settings.DEFAULT_INVENTORY]
 
 
@@ -70,7 +81,7 @@ def short(inventory: str) -> str:
 
 
 def no_hosts(group: str, inventories: Iterable[str]) -> str:
-    """Return the error message for inventories without hosts in a playbook's group."""
+    """Return the error message to show when the inventories define no hosts in ``group``."""
     try:
         places = ", ".join(actual(inventories)) or "the inventory"
     except UsageError as damaged_settings:

@@ -1,4 +1,4 @@
-"""Formats the progress of a run: state, users, messages, errors, time left."""
+"""Formats the progress line that shows a run's phase, message rate, errors and remaining time."""
 
 from __future__ import annotations
 
@@ -55,10 +55,11 @@ def offered(request: Request) -> float | None:
 
 
 def parts(state: Mapping[str, Any], offer: float | None = None) -> list[str]:
-    """Return the parts of a progress line. Unknown values are shown as ``?`` or left out.
+    """Convert the collector's state into the fields of a progress line, such as "no errors".
 
-    The achieved rate is shown next to the offered rate ``offer`` (messages/s), because the error
-    counts do not reveal messages that were never sent.
+    Unknown values are shown as ``?`` or omitted. If the target rate ``offer`` is given, it is shown
+    next to the achieved rate, as in "80 of 100 msg/s". This reveals unsent messages, which do not
+    count as errors.
     """
     if state.get("failed_start"):
         return [_phase(state), visible(str(state["failed_start"]))[:80]]
@@ -111,7 +112,7 @@ def render(state: Mapping[str, Any], width: int, offer: float | None = None) -> 
 
 
 def fault_step(fault: FaultKind, step: FaultEvent) -> str:
-    """Return the progress line for a completed step of a fault."""
+    """Return a progress message about injecting or undoing a fault, such as "Paused wk-node2."."""
     nodes = ", ".join(step.nodes)
     if not step.effective:
         return f"Could not {step.action} the fault on {nodes}: {step.detail}."
@@ -121,9 +122,12 @@ def fault_step(fault: FaultKind, step: FaultEvent) -> str:
 
 @dataclass
 class ProgressWatch:
-    """Follows the state of a collector, to print its progress and to notice if it dies.
+    """Tracks an evidence collector in order to report its progress and detect when it hangs.
 
-    Times are seconds on the caller's monotonic clock; ``changed`` is when the state last changed.
+    Attributes:
+        changed: The monotonic time at which the collector's state last changed, in seconds.
+        offer: The target rate in messages per second, if known.
+        state: The latest content of the collector's state.json.
     """
 
     changed: float
@@ -138,17 +142,17 @@ class ProgressWatch:
 
     @property
     def opened(self) -> bool:
-        """Whether the window has begun."""
+        """Whether the collector has finished waiting for the load to start."""
         return self.state.get("phase") not in {None, "starting", "waiting"}
 
     @property
     def measuring(self) -> bool:
-        """Whether the window has begun and is not over."""
+        """Whether the measurement is currently in progress."""
         return self.state.get("phase") in {"before-scrape", "window"}
 
     @property
     def closing(self) -> bool:
-        """Whether the window is over."""
+        """Whether the collector is fetching the final metrics, profiles or logs."""
         return self.state.get("phase") in {"after-scrape", "profile", "heap", "logs"}
 
     @property
@@ -157,11 +161,14 @@ class ProgressWatch:
         return bool(self.state.get("done"))
 
     def stalled(self, now: float) -> bool:
-        """Return whether the state has not changed for too long."""
+        """Return whether the collector's last update is more than ``STALL_SECONDS`` old."""
         return now - self.changed > STALL_SECONDS
 
     def line(self, now: float) -> str | None:
-        """Return the next line for plain output, or None if it isn't time for one."""
+        """Return a progress line for non-interactive output, or None if no line is due yet.
+
+        A line is due when the phase changes, and otherwise every ``PLAIN_INTERVAL_S`` seconds.
+        """
         phase, (printed, at) = _phase(self.state), self._printed
         if phase == printed and now - at < PLAIN_INTERVAL_S:
             return None

@@ -1,4 +1,7 @@
-"""Applies the saved settings to a run, and saves settings that the user passes the first time."""
+"""Saves settings, such as the path of the WuKongIM checkout, and applies them to later runs.
+
+A setting is saved automatically the first time that the user passes it.
+"""
 
 from __future__ import annotations
 
@@ -80,10 +83,14 @@ def overview() -> list[str]:
 def learn(
     typed: Mapping[str, Any], sources: Sequence[str], driver: Driver, *, replace: bool
 ) -> list[str]:
-    """Save the settings from the command line, and return notes for the user.
+    """Save the settings from the command line, and return messages to show to the user.
 
-    ``sources`` are the inventories. An existing saved value is overwritten only if ``replace`` is
-    true. Nothing is saved for a replay or an attached cluster.
+    Args:
+        typed: The variables that the user passed.
+        sources: The paths of the inventories in use.
+        driver: The driver, which determines the settings to save. The replay and attach drivers
+            save nothing.
+        replace: Whether to overwrite settings that were saved earlier.
     """
     if not driver.remembers or settings.file() is None:
         return []
@@ -110,7 +117,7 @@ def learn(
 
 
 def stored(name: str, value: object) -> str:
-    """Return a value in the form in which it is saved. Local paths become absolute."""
+    """Convert a setting's value to the string to save, making local paths absolute."""
     text = str(value)
     if name == COMMAND or text.startswith(ON_HOSTS):
         return text
@@ -118,7 +125,7 @@ def stored(name: str, value: object) -> str:
 
 
 def is_default(name: str, value: object) -> bool:
-    """Return whether a later command would use this value even if the option is omitted."""
+    """Return whether ``value`` is already the default for the setting ``name``."""
     default = settings.checkout() if name == CHECKOUT else settings.load().get(name)
     return default is not None and default == stored(name, value)
 

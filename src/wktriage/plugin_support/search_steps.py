@@ -1,4 +1,4 @@
-"""Advances a search by one step: records the last trial and plans the next one."""
+"""Advances a search, such as ``bisect``, by recording the finished runs and planning the next."""
 
 from __future__ import annotations
 
@@ -23,10 +23,21 @@ from wktriage.trials.search import Search
 def take(
     name: str, extra_vars: Mapping[str, Any], bench: Bench, last: Mapping[str, Any], *, dry: bool
 ) -> dict[str, Any]:
-    """Return an Ansible task result with either the next trial's runs or the final answer.
+    """Advance a search, such as ``bisect``, by one step.
 
-    ``last`` is the result of the previous step, whose runs have finished; empty for the first step.
-    With ``dry``, only check the request and write nothing. Raises TriageError.
+    Args:
+        name: The name of the search.
+        extra_vars: The user's options.
+        bench: The driver and the hosts on which the search runs.
+        last: The result of the previous call, or an empty dict for the first call. The runs that
+            the previous call requested must have finished.
+        dry: Whether to only validate the options, without writing anything.
+
+    Returns:
+        An Ansible task result that contains either the next runs to perform or the final answer.
+
+    Raises:
+        TriageError: The options are invalid, or the search cannot continue.
     """
     kind, began = searches.named(name), last.get("began") or time.time()
     trial = msgspec.json.decode(str(last["trial"]), type=Trial) if last else None

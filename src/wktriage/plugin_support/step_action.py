@@ -13,10 +13,16 @@ from wktriage.run.bench import Bench
 
 
 class StepAction(TriageAction):
-    """An action that calls :meth:`step` with the user's variables and the inventory's hosts."""
+    """Base class for action plugins that a playbook calls repeatedly to choose its next run.
+
+    Subclasses must implement :meth:`step`.
+    """
 
     def act(self, arguments: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        """Run one step, print its ``say`` lines, and publish its ``ending`` as the result."""
+        """Call :meth:`step`, print its messages, and return the Ansible task result.
+
+        After the last step, the exit code and the answer are also published as Ansible stats.
+        """
         typed = typed_variables(self._loader)
         # Extra vars are not templated, since the name of a bundle may look like a template.
         extra_vars = {**known_variables(self._templar, task_vars, typed), **typed}
@@ -35,4 +41,8 @@ class StepAction(TriageAction):
     def step(
         self, arguments: dict[str, Any], extra_vars: dict[str, Any], bench: Bench
     ) -> dict[str, Any]:
-        """Return the task's result."""
+        """Decide what to run next, and return the decision as an Ansible task result.
+
+        The result can contain two special keys. ``say`` lists messages to print. ``ending`` holds
+        the values to publish after the last step, such as the exit code.
+        """

@@ -1,18 +1,22 @@
-"""Finds the functions that cost more or less per message in one profile than in another.
+"""Compares two profiles and finds the functions whose cost per message has changed.
 
-This is differential profiling with a significance test. Samples are counts, so if a function is
-unchanged, its samples split between the two runs like tosses of a coin (the conditional binomial
-test for two Poisson rates). The *evidence* for a change is -ln of Chernoff's bound on the chance of
-the observed split. It must pass a threshold that grows with the number of tests (Bonferroni).
+Profiles are sampled, so small differences arise by chance. Each difference is therefore tested for
+significance with the conditional binomial test for two Poisson rates. The resulting score is called
+*evidence*. It equals -ln(p), where p is the Chernoff bound on the p-value. The more tests are made,
+the higher the score must be (Bonferroni correction).
+
+The search works as follows:
 
 1. Test each function, including its callees, and each call from one function to another.
-2. Take the one with the strongest evidence. Skip it if its cost only moved, as after a renaming.
-3. Blame the deepest callee that still has most of the change. In code that is new or gone, blame
-   the outermost function of that code instead.
-4. Set the samples of that function aside, and repeat: no sample explains two changes.
+2. Pick the change with the highest score. Skip it if the cost only moved between functions, for
+   example because a function was renamed.
+3. Report the deepest callee that still accounts for most of the change. If code was added or
+   removed, report the outermost function of that code instead.
+4. Remove the samples of the reported function, so that they are not counted twice, and repeat.
 
-For example, both runs sent 1000 messages. ``encode`` went from 100 samples to 300, and ``store``
-from 400 to 420, which is noise. ``Send`` grew, too, but only through ``encode``:
+In this example, both runs sent 1000 messages. ``encode`` grew from 100 to 300 samples, and is
+reported. ``store`` grew from 400 to 420 samples, which is noise. Their caller ``Send`` is not
+reported, because ``encode`` explains its growth:
 
 >>> def profile(**samples):
 ...     costs = [PathCost(("Send", name, ""), n, variance=n) for name, n in samples.items()]
@@ -22,7 +26,8 @@ from 400 to 420, which is noise. ``Send`` grew, too, but only through ``encode``
 >>> change.function, change.before, change.now, round(change.evidence)
 ('encode', 0.1, 0.3, 43)
 
-With these five tests, an evidence of ln(2 * 5 / 0.01) = 6.9 would have been enough.
+The score of 43 is well above the threshold. For five tests, the threshold would be ln(2 * 5 / 0.01)
+= 6.9.
 """
 
 from __future__ import annotations
@@ -59,11 +64,15 @@ MAX_CHANGES = 12
 
 
 class PathCost(NamedTuple):
-    """The samples of one call path: their sum, and the variance of that sum.
+    """The total cost of all profile samples that have the same call path.
 
-    ``calls`` lists the program's own functions, outermost first. Its last element is the library
-    function that they call, or "". ``later`` is the sum for the seconds after the window, if they
-    were sampled. ``frames`` is the stack with the largest value on this path, if available.
+    Attributes:
+        calls: The program's own functions, starting with the outermost. An extra last element names
+            the library function that was called, or is "" if there is no such call.
+        value: The sum of the sample values.
+        variance: The sampling variance of the sum.
+        later: The sum of the samples that were taken after the measurement ended, if any.
+        frames: The most expensive stack with this call path, if available.
     """
 
     calls: tuple[str, ...]
@@ -74,17 +83,22 @@ class PathCost(NamedTuple):
 
 
 class Sampled(NamedTuple):
-    """One kind of profile of a run. Multiplying a value by ``scale`` gives the cost per message."""
+    """A profile, such as a CPU profile, whose samples are grouped by call path.
+
+    Multiply a value by ``scale`` to get the cost per message.
+    """
 
     costs: Sequence[PathCost]
     scale: float
 
 
 class Tolerance(NamedTuple):
-    """How much two profiles of the same build may differ, beyond their sampling error.
+    """The normal variation between two profiles of the same build, in addition to sampling error.
 
-    All functions together may become ``drift`` times as expensive, and a single one ``margin``
-    times on top of that. A change below the share ``least`` of the whole profile is ignored.
+    Attributes:
+        margin: The factor by which one function's cost can vary relative to the whole profile.
+        drift: The factor by which the cost of the whole profile can vary.
+        least: The smallest change to report, as a fraction of the whole profile.
     """
 
     margin: float
@@ -93,12 +107,21 @@ class Tolerance(NamedTuple):
 
 
 class FunctionChange(NamedTuple):
-    """The cost of a function per message in two runs, ``before`` and ``now``.
+    """A change in a function's cost per message between two runs.
 
-    ``amount`` is the difference corrected for drift, and is negative for an improvement. ``error``
-    is its standard deviation. The p-value is at most e ** -``evidence``. ``callee`` is set if one
-    callee accounts for most of the change. ``frames`` is a stack from the later run, and is empty
-    for an improvement. A change on the critical path has ``wait`` instead of ``evidence``.
+    Attributes:
+        function: The name of the function.
+        callee: The called function that accounts for most of the change, or "".
+        before: The cost in the earlier run.
+        now: The cost in the later run.
+        amount: The increase in cost, excluding any drift that affected the whole profile. A
+            negative value is an improvement.
+        error: The standard deviation of ``amount``.
+        evidence: The significance of the change. The p-value is at most ``exp(-evidence)``.
+        callers: The calling functions, starting with the outermost.
+        frames: An example stack from the later run. It is empty for an improvement.
+        wait: The details of a change that was found in execution traces. Such a change does not use
+            ``evidence``.
     """
 
     function: str
@@ -114,18 +137,19 @@ class FunctionChange(NamedTuple):
 
     @property
     def frame(self) -> Frame | None:
-        """The function's line in the later run; None if the function became cheaper."""
+        """The function's stack frame in the later run, or None if the function became cheaper."""
         return next((frame for frame in self.frames if frame.declaration == self.function), None)
 
 
 def calls_of(frames: Frames) -> tuple[str, ...]:
-    """Reduce a stack to a call path.
+    """Convert a stack to a tuple of function names, starting with the outermost caller.
 
-    The path lists the program's own functions, starting with the outermost. The last element is the
-    library function that was called, or "" if there is no library call. A wrapper that has the same
-    name as the library function counts as the library call.
+    The tuple lists the program's own functions, followed by the library function that they call. An
+    example is ``("app.Send", "app.encode", "json.Marshal")``. If no library is called, the last
+    element is "". A wrapper with the same name as the library function is treated as the library
+    call.
 
-    The path is empty if the stack contains none of the program's own functions.
+    The tuple is empty if the stack contains none of the program's own functions.
     """
     own = [frame.declaration for frame in frames if frame.own][: MAX_CALLS_PER_PATH - 1]
     if not own:
@@ -137,9 +161,10 @@ def calls_of(frames: Frames) -> tuple[str, ...]:
 
 
 def library_call(frames: Frames) -> str:
-    """Return the library function that the program's innermost function calls, or "".
+    """Return the name of the library function that the program calls at the top of a stack.
 
-    Calls of the runtime's unexported functions, which the compiler inserts, give "" as well.
+    The result is "" if there is no library call. Calls that the compiler inserts, such as
+    ``runtime.newobject``, do not count as library calls.
     """
     library = next((callee.declaration for callee, frame in pairwise(frames) if frame.own), "")
     # Go's compiler makes these calls: they are the function's own work.
@@ -172,10 +197,16 @@ Key = tuple[str, ...]
 
 
 class ProfileDiff:
-    """Compares two profiles of one kind, and finds the functions whose cost really changed.
+    """Compares two profiles and finds the functions whose cost changed significantly.
 
-    ``changes`` lists these functions, the most significant first. ``unmatched`` contains the
-    functions that occur in the profiles of only one of the two runs.
+    Args:
+        before: The profile of the earlier run.
+        now: The same type of profile from the later run.
+        tolerance: The normal variation between runs.
+        unmatched: The names of the functions that appear in only one of the runs.
+
+    Attributes:
+        changes: The changes that were found, starting with the most significant.
     """
 
     def __init__(
@@ -204,7 +235,10 @@ class ProfileDiff:
 
     @property
     def resolution(self) -> float | None:
-        """The smallest cost per message at which a new function is detected; None if unknown."""
+        """The minimum cost per message that a new function must have to be detected.
+
+        The value is None if the profiles contain no samples.
+        """
         weights = sorted(cost.variance / cost.value for cost in self._costs if cost.value)
         if not weights:
             return None

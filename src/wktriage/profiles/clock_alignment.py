@@ -1,19 +1,21 @@
-"""Puts the execution traces of different hosts on one clock (offline clock synchronization).
+"""Synchronizes the timestamps of execution traces that were recorded on different hosts.
 
-A read never precedes its write, so the two directions of a connection bound the offset between two
-clocks from both sides. NTP uses the same bounds, and so does the trace synchronization of LTTng
-(Duda et al., 1987). A Go trace does not identify connections or packets, so there are two steps:
+A packet cannot be read before it was written. Traffic in one direction therefore gives an upper
+bound for the offset between two clocks, and traffic in the other direction gives a lower bound. NTP
+and LTTng use the same idea (Duda et al., 1987).
 
-1. Cross-correlate the writes of one node with the reads of another, around the offset that the
-   wall clocks suggest. A single clear peak shows which write caused which read.
-2. Choose the drift and the offset that leave the widest margin to the fastest packets of both
-   directions. That margin is the remaining uncertainty.
+A Go trace does not identify connections or packets, so synchronization takes two steps:
 
-For example, the fastest packets from A to B seem to take 32 ms, and those from B to A -28 ms. The
-clock of B is then between 28 and 32 ms ahead. It is set back by 30 ms, with an uncertainty of 2 ms.
-The round trip of 4 ms is exact, but nothing shows how it is divided between the two directions.
+1. Match the writes of one node with the reads of another node by cross-correlating their times.
+   The search starts from the offset that the wall clocks suggest, and needs one clear peak.
+2. Choose the clock drift that leaves the widest gap between the two bounds, and use the middle of
+   the gap as the offset.
 
-All times are in nanoseconds.
+For example, the fastest packets appear to take 32 ms from A to B, and -28 ms from B to A. The clock
+of B must then be 28 to 32 ms ahead. It is set back by 30 ms, with an uncertainty of 2 ms. The
+round-trip time of 4 ms is exact, but the time for each direction is not.
+
+All times in this module are in nanoseconds.
 """
 
 from __future__ import annotations
@@ -62,14 +64,21 @@ WORK_CAP = 12_000_000
 
 
 class NetworkEvents(NamedTuple):
-    """The sorted times of a node's ``writes`` and ``reads``, by goroutine, the busiest first."""
+    """The times at which a node wrote to and read from its sockets.
+
+    Both fields contain one sorted list of timestamps per goroutine. The goroutines with the most
+    events come first.
+    """
 
     writes: Sequence[Sequence[int]]
     reads: Sequence[Sequence[int]]
 
     @classmethod
     def of(cls, trace: Trace) -> NetworkEvents:
-        """Collect when each goroutine began to write to a socket, or was woken by one."""
+        """Extract the times of socket writes and reads from an execution trace.
+
+        The time of a read is the moment at which the network woke the reading goroutine.
+        """
         sockets, writes, reads = trace.stacks_in(*SOCKET_WRITES), [], []
         for states in trace.goroutines.values():
             writes.append([s.time for s in states if s.stack in sockets and s.state == "syscall"])
@@ -86,10 +95,17 @@ Link = Sequence[Sequence[tuple[int, int]]]
 
 
 def find_link(sender: NetworkEvents, receiver: NetworkEvents, lags: range, nodes: int) -> Link:
-    """Match one node's writes with another's reads; empty if there is no match or more than one.
+    """Match the socket writes of one node with the corresponding reads of another node.
 
-    ``lags`` are the possible values of a read's time minus its write's time. The number of
-    ``nodes`` in the cluster determines this link's share of ``WORK_CAP``.
+    Args:
+        sender: The network events of the writing node.
+        receiver: The network events of the reading node.
+        lags: The delays between write and read to try, in nanoseconds.
+        nodes: The size of the cluster. The search budget is divided among all pairs of nodes.
+
+    Returns:
+        One list of ``(write_time, read_time)`` pairs per connection. The result is empty if there
+            is no clear match.
     """
     work = WORK_CAP // (nodes * (nodes - 1))
     links = (_link(sender, receiver, lags[::width], work) for width in (BIN_NS, WIDE_BIN_NS))
@@ -114,9 +130,14 @@ def _link(sender: NetworkEvents, receiver: NetworkEvents, lags: range, work: int
 
 
 def transit_time(link: Link, drift: float = 0.0, origin: int = 0) -> int:
-    """Return the time that the fastest packets of a link seem to take. The link must not be empty.
+    """Return the one-way network time of the fastest packets between two nodes, in nanoseconds.
 
-    The receiver's clock is taken to gain ``drift`` seconds per second since its time ``origin``.
+    The result includes any offset between the two clocks, so it can be negative.
+
+    Args:
+        link: A non-empty result of :func:`find_link`.
+        drift: The drift of the receiver's clock to correct for, in seconds gained per second.
+        origin: The time on the receiver's clock at which the drift correction is zero.
     """
     times = (
         sorted(read - write - round(drift * (read - origin)) for write, read in connection)
@@ -233,11 +254,17 @@ def _fit(links: Sequence[tuple[Link, Link]], origin: int) -> _Correction | None:
 
 
 def align(traces: dict[str, Trace], clock_errors: Mapping[str, int]) -> int | None:
-    """Move the ``traces`` of different hosts to one clock, in place, where that is unambiguous.
+    """Adjust the timestamps of traces from different hosts so that they use the same clock.
 
-    ``clock_errors`` says how far a node's wall clock is known to be ahead. Afterwards,
-    ``Trace.shares_clock`` tells which traces can be compared. Returns the largest possible error of
-    a one-way network time, or None if no trace was moved.
+    A trace is left unchanged if its clock offset cannot be determined. Use ``Trace.shares_clock``
+    afterwards to find out which traces are comparable.
+
+    Args:
+        traces: The trace of each node. The dictionary and the traces are modified in place.
+        clock_errors: The nanoseconds by which each node's wall clock is known to be ahead.
+
+    Returns:
+        The largest remaining clock error in nanoseconds, or None if no trace was adjusted.
     """
     hosts: dict[str, list[str]] = {}
     for name, trace in traces.items():

@@ -33,10 +33,15 @@ _OBSERVERS = (
 
 @dataclass
 class Consumer:
-    """The CPU time or memory of one function, including its closures and library calls.
+    """The CPU time or memory that one function uses, including its closures and library calls.
 
-    ``callees`` has the cost of each server function that it calls. Only :func:`with_helpers` fills
-    it.
+    Attributes:
+        value: The total cost.
+        lines: The cost of each source line.
+        nodes: The cost on each node.
+        heaviest: The most expensive stack.
+        callees: The cost of each server function that this function calls. This field is only set
+            by :func:`with_helpers`.
     """
 
     value: float = 0.0
@@ -46,7 +51,7 @@ class Consumer:
     callees: dict[str, float] = field(default_factory=lambda: defaultdict(float))
 
     def add(self, node: str, frame: Frame, stack: Stack) -> None:
-        """Add the value of a node's sampled stack to this function, and to its line ``frame``."""
+        """Add the cost of a sampled stack to the totals for the function, source line and node."""
         self.value += stack.value
         self.lines[frame] += stack.value
         self.nodes[node] += stack.value
@@ -55,19 +60,20 @@ class Consumer:
 
     @property
     def in_library(self) -> bool:
-        """Whether the heaviest stack ends in a third-party library."""
+        """Whether the innermost frame of the most expensive stack is in a third-party library."""
         return any(frame.third_party for frame in self.heaviest.frames[:1])
 
     @property
     def frame(self) -> Frame:
-        """The line of the function with the most CPU time or memory."""
+        """The source line in this function that uses the most CPU time or memory."""
         return max(self.lines, key=lambda line: (self.lines[line], line))
 
 
 def by_function(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
-    """Add up the stacks of all nodes by function, the largest first.
+    """Return the total cost of each server function, sorted from highest to lowest.
 
-    Stacks are left out if they have no server code, or if they serve metrics, profiles or traces.
+    ``stacks`` maps each node to its sampled stacks. The cost of a stack is charged to its innermost
+    server function. Monitoring overhead, such as serving metrics or profiles, is excluded.
     """
     consumers: dict[str, Consumer] = defaultdict(Consumer)
     for node, of_node in stacks.items():
@@ -79,7 +85,11 @@ def by_function(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
 
 
 def with_helpers(stacks: Mapping[str, Iterable[Stack]]) -> dict[str, Consumer]:
-    """Add up stacks like :func:`by_function`, but also count each for its nearest callers."""
+    """Return the total cost of each server function, including the helpers that it calls.
+
+    The cost of a stack is charged to its innermost server function and to as many as three callers
+    above that function. Use :func:`by_function` to charge only the innermost function.
+    """
     calls = [
         (node, stack, [frame for frame in stack.frames if frame.own])
         for node, of_node in stacks.items()
@@ -108,7 +118,10 @@ def forced(cpu: Iterable[Stack]) -> list[Stack]:
 
 
 def forcing_collections(cpu: Iterable[Stack]) -> str | None:
-    """Return the function that spends most time in ``runtime.GC``, if any calls it."""
+    """Return the name of the server function that spends the most CPU time in ``runtime.GC``.
+
+    The result is None if no server function calls ``runtime.GC``.
+    """
     return next(iter(by_function({"": forced(cpu)})), None)
 
 

@@ -1,31 +1,32 @@
-"""Finds what each message waited for: critical path analysis (Yang and Miller, 1988).
+"""Explains the latency of each message with critical path analysis (Yang and Miller, 1988).
 
-Go's execution trace records when each goroutine ran or blocked, and who woke it. The critical path
-is the chain of those times that decided a message's latency. It is found by a *walk* that starts
-where the message is done, and goes back in time:
+A Go execution trace records when each goroutine ran, when it blocked, and which goroutine woke it.
+The critical path is the chain of work and waits that determined the latency of a message. To find
+the path, a *walk* starts at the completion of the message and goes backwards in time:
 
-- While the goroutine ran, was runnable, in a system call, at a lock or at a full channel, that time
-  becomes a *piece* of the path.
-- If another goroutine woke it, the walk goes on with that one.
-- If the network woke it, the walk goes on with the goroutine that wrote, on the other node.
-- If nobody woke it, it waited for a timer.
+- If the goroutine was running, runnable, in a system call, or blocked on a lock or a full channel,
+  that period is added to the path. Each such period is called a *piece*.
+- If another goroutine woke the goroutine, the walk continues with the other goroutine.
+- If network data woke the goroutine, the walk continues with the writer on the other node.
+- Otherwise, the goroutine was waiting for a timer.
 
 For example:
 
     handler   asks at 0 ms ...................................... woken at 5, answers at 6
     committer      woken at 0, sleeps until 3, syncs until 5, wakes the handler
 
-Going back from 6 ms, the path is 1 ms of the handler's CPU, then the committer's 2 ms of disk and
-3 ms of timer. That adds up to the latency. The handler's own wait of 5 ms is not counted again.
+Going backwards, the walk finds 1 ms of CPU time in the handler. It then finds 2 ms of disk time and
+3 ms of sleep in the committer. These pieces add up to the latency of 6 ms. The handler's own wait
+is not counted, because the committer's pieces already cover that time.
 
-The trace has no event for handing work to a goroutine that is already awake, so the walk can follow
-unrelated work by mistake. To detect this, each wait for a result is analyzed separately. Its path
-must lead back to the waiting goroutine, or to a goroutine that is known to receive work from it.
-Otherwise the time counts as unknown, and the walk resumes at the start of the wait. A mistake
-therefore affects only one wait instead of the whole path.
+The walk can follow unrelated work by mistake, because Go records no event when work is passed to a
+goroutine that is already awake. To limit the damage, each wait for a result is analyzed separately.
+The walk must lead back to the waiting goroutine or to one of its known workers. If it does not, the
+time is marked as unknown, and the walk resumes at the start of the wait.
 
-Newer servers defer a send: the gateway's handler passes it to a worker and returns, and the worker
-writes the acknowledgement. The path then consists of the *turns* of both goroutines.
+In newer servers, the gateway's handler passes each send to a worker, which writes the
+acknowledgement. The path then covers both goroutines. The period that one goroutine spends on a
+message is called its *turn*.
 """
 
 from __future__ import annotations
@@ -62,12 +63,18 @@ pieces in all walks together. A real send has about 100 pieces, nested up to 7 l
 
 
 class Piece(NamedTuple):
-    """A span of time on a message's critical path, with what it was spent on, and where.
+    """One time interval on the critical path of a message.
 
-    Times are in nanoseconds on the node's clock. ``frames`` has only the server's own frames.
-    ``at_link`` is true for an unknown piece if the path could not be followed across a connection
-    to another process. For a wait that completes a request, ``task`` identifies the goroutine and
-    the time at which it received the work.
+    Attributes:
+        start: The start time, in nanoseconds on the node's clock.
+        end: The end time on the same clock.
+        kind: The activity during the interval, such as "cpu", "lock" or "disk".
+        node: The name of the node.
+        frames: The call stack, without library frames.
+        at_link: Whether the activity is unknown because the path could not be followed across a
+            network connection.
+        task: Identifies the job that was waiting for a result, if any. The tuple contains an id for
+            the goroutine and the time at which it started the job.
     """
 
     start: int
@@ -80,11 +87,13 @@ class Piece(NamedTuple):
 
 
 class MessagePath(NamedTuple):
-    """The critical path of one message.
+    """The critical path of one message: the work and waits that determined its latency.
 
-    ``pieces`` covers the latency in chronological order, without gaps or overlaps. ``steps`` lists
-    the waits for a timer, a disk sync or a result. A wait for a result can contain other steps. The
-    times of two paths are only comparable if their ``clock`` is equal.
+    Attributes:
+        pieces: Consecutive time intervals that add up to the latency.
+        steps: The waits for a timer, a disk sync or another goroutine. Waits can be nested.
+        clock: The id of the clock that the timestamps use. Timestamps from different clocks cannot
+            be compared.
     """
 
     pieces: Sequence[Piece]
@@ -97,12 +106,12 @@ class MessagePath(NamedTuple):
         return self.pieces[-1].end - self.pieces[0].start
 
     def in_a_row(self) -> Iterator[Piece]:
-        """Yield each request that a goroutine made only after its previous request completed.
+        """Find requests that a goroutine made one after the other instead of concurrently.
 
-        The innermost frame of a yielded piece is the lowest common ancestor of the two requests.
-        For ``Send > check > Call`` followed by ``Send > store > Sync``, this is ``Send``. The piece
-        is as long as the shorter request, which is the time that running both concurrently would
-        save.
+        One ``Piece`` is yielded for each pair of consecutive requests. Its duration is that of the
+        shorter request, because running both at once would save that much time. Its stack ends at
+        the closest common caller. For example, if ``Send`` waits in ``check`` and then in
+        ``store``, the stack ends at ``Send``.
         """
         previous: dict[tuple[int, int] | None, Piece] = {}
         for step in sorted((step for step in self.steps if step.task), key=lambda step: step.start):
@@ -538,7 +547,11 @@ def _extend_to_storage(
 
 
 def is_unrecognized(traces: Collection[Trace]) -> bool:
-    """Return whether traces show message traffic, but not the functions that mark a send."""
+    """Return whether the server seems to handle sends in functions that wktriage does not know.
+
+    The result is true if the traces contain many disk syncs, which indicate message traffic, but
+    none of the known send functions.
+    """
     syncs = 0
     for trace in traces:
         defers = trace.stacks_in(*versions.DEFERRED_SEND_HANDLERS)
@@ -550,11 +563,16 @@ def is_unrecognized(traces: Collection[Trace]) -> bool:
 
 
 def follow(nodes: Sequence[TracedNode]) -> tuple[dict[Journey, list[MessagePath]], float]:
-    """Return the paths of a cluster's messages in the order of time, and its sends per second.
+    """Compute the critical paths of the sends and deliveries in a cluster's execution traces.
 
-    A send lasts from when a worker of the gateway gets it until its acknowledgement is written. A
-    delivery lasts from when the message is stored until the nodes of all receivers have taken it.
-    Of more than ``MESSAGES_CAP`` sends or deliveries, an evenly spaced sample is followed.
+    A send starts when a gateway worker picks up the message, and ends when the acknowledgement is
+    written. A delivery starts when the message is stored, and ends when the nodes of all receivers
+    have accepted it. Large traces are sampled evenly, so that at most ``MESSAGES_CAP`` paths of
+    each type are computed.
+
+    Returns:
+        A tuple ``(paths, sends_per_second)``. ``paths`` maps "send" and "delivery" to lists in
+            chronological order.
     """
     walker = _Walker()
     walks, rates = {}, {}

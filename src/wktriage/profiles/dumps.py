@@ -1,8 +1,13 @@
 """Finds Go stack traces in any text, and classifies them as goroutine dumps or crashes.
 
-It reads ``goroutine?debug=1`` and ``debug=2``, what a signal, a panic or the race detector prints,
-the stack of a logger (in a field or below its line), and gin's recovery output. Indentation and
-unknown prefixes don't matter, and other lines may come in between.
+The parser supports these formats:
+
+- Goroutine profiles in text form (``goroutine?debug=1`` and ``debug=2``)
+- The output of a panic, a fatal signal or the race detector
+- Stack traces inside or below a log entry
+- The output of gin's recovery middleware
+
+Stack traces can be indented, have a prefix on each line, or be mixed with other log lines.
 """
 
 from __future__ import annotations
@@ -88,11 +93,14 @@ _DUMPS_ITSELF = "runtime/pprof.writeGoroutineStacks"
 
 
 class PrintedCrash(NamedTuple):
-    """A crash, with the line that announces it, and its frames from the innermost outwards.
+    """A crash report that was found in the output of a Go program.
 
-    ``origin`` says what printed the crash. For "runtime" and "race", ``heading`` is the crash
-    message. For "log", it is the whole log entry. ``other`` is the stack of the earlier access in a
-    data race.
+    Attributes:
+        origin: Whether the report came from the Go runtime, the race detector or a logger.
+        heading: The crash message. For a logger, this is the whole log entry.
+        line: The line number of the message.
+        frames: The stack, starting with the innermost frame.
+        other: For a data race, the stack of the earlier memory access.
     """
 
     origin: Literal["runtime", "race", "log"]
@@ -104,11 +112,14 @@ class PrintedCrash(NamedTuple):
 
 @dataclass
 class Traces:
-    """All Go stack traces in a text: goroutine dumps, crashes, and stacks that a logger printed.
+    """All Go stack traces that were found in a text.
 
-    ``logged`` maps the line number of a log entry to the stack printed with it, for up to
-    ``STACKS_CAP`` entries. ``lines`` has the numbers of the lines that contain only a part of a
-    stack.
+    Attributes:
+        dumps: The goroutine dumps.
+        crashes: The crash reports.
+        logged: Maps the line number of a log entry to the stack that was printed with it. At most
+            ``STACKS_CAP`` entries are kept.
+        lines: The numbers of the lines that belong to a stack trace rather than a log entry.
     """
 
     dumps: list[Profile] = field(default_factory=list)
@@ -118,12 +129,20 @@ class Traces:
 
 
 def parse(lines: Iterable[tuple[int, bytes]]) -> Traces:
-    """Return the dumps and crashes in numbered lines, which may be wrapped or cut off."""
+    """Find the goroutine dumps and crashes in a sequence of ``(line_number, text)`` pairs.
+
+    The input can be truncated, and can be in a container log format.
+    """
     return Reader().read(lines)
 
 
 class Reader:
-    """Parses the stacks in one text. The first ``counted`` lines must not be skipped."""
+    """A parser for Go stack traces that lets the caller skip irrelevant lines of a large log.
+
+    Args:
+        counted: The number of lines at the start of the log to examine without skipping.
+            ``Traces.lines`` reports which of these lines belong to a stack trace.
+    """
 
     def __init__(self, counted: int = 0) -> None:
         self._counted = counted
@@ -132,11 +151,18 @@ class Reader:
         self._number = self._until = 0
 
     def wants_next(self) -> bool:
-        """Return whether the next line matters even without one of the ``MARKS``."""
+        """Return whether the parser needs the next line, for example to complete a stack trace.
+
+        If the result is false, the caller can skip ahead to the next line that contains a keyword
+        from ``MARKS``.
+        """
         return self._number < max(self._until, self._counted)
 
     def read(self, lines: Iterable[tuple[int, bytes]]) -> Traces:
-        """Parse numbered lines. Unmarked lines may be skipped unless :meth:`wants_next` is true."""
+        """Parse ``(line_number, text)`` pairs, and return the stack traces that they contain.
+
+        To save time, the iterator can skip irrelevant lines. See :meth:`wants_next`.
+        """
         stream = self._streams[b""] = _Stream(self._traces, self._counted)
         for number, line in lines:
             self._number = number
@@ -197,7 +223,7 @@ class _Stream:
         self._known: dict[tuple[bytes, bytes], Frame] = {}
 
     def repeats(self, number: int, text: bytes) -> bool:
-        """Try the fast path for a stack line that was parsed before; return whether it applied."""
+        """Parse a stack line using cached results, and return False if the line is not cached."""
         entry = self._entry
         if entry is None or not entry.state:
             return False
@@ -213,7 +239,7 @@ class _Stream:
         return True
 
     def feed(self, number: int, text: bytes) -> bool:
-        """Read a line, and return whether it is a part of a stack or of Go's message."""
+        """Parse a line, and return whether it belongs to a stack trace or a crash message."""
         if number > self.until and (self._crash or self._alarm):
             self._end_crash()
         text = text.rstrip()

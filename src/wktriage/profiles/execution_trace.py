@@ -1,9 +1,13 @@
-"""Reads Go's execution trace, as ``/debug/pprof/trace`` writes it from Go 1.25 on.
+"""Parses the execution traces that Go 1.25 and later serve at ``/debug/pprof/trace``.
 
-The format is defined in ``src/internal/trace/tracev2`` of Go. A file is a header and *batches*.
-About a second of them is a *generation*, with its own tables of strings and stacks. All other
-batches hold the events of one thread: a type, the time since the thread's last event, and
-arguments. Most events don't name their goroutine: it is the one that the thread runs.
+A trace file consists of a header and a sequence of *batches*. The batches are grouped into
+*generations*, which each cover about one second. Some batches contain the generation's string and
+stack tables, and others contain the events of one thread.
+
+An event has a type, a time relative to the previous event, and arguments. Most events have no
+goroutine id, so the parser tracks which goroutine is running on each thread.
+
+The format is defined in ``src/internal/trace/tracev2`` in the Go repository.
 """
 
 from __future__ import annotations
@@ -95,14 +99,22 @@ _TOO_LARGE = "is too large for the analysis budget. Record a shorter trace"
 
 
 class UnreadableTraceError(ValueError):
-    """A trace can't be used. The message continues a sentence, as in "is cut off: ..."."""
+    """Raised when an execution trace is damaged, truncated, too large or in an unsupported format.
+
+    The message starts with a verb, as in "is truncated", so that callers can prepend the file name.
+    """
 
 
 class Transition(msgspec.Struct, gc=False):
-    """A goroutine entered a ``state`` at ``time``, nanoseconds of its host's monotonic clock.
+    """A change in the state of a goroutine.
 
-    ``stack`` is an index into the trace's stacks, 0 for none. ``reason`` is Go's word for why it
-    stopped. ``waker`` is the goroutine that woke or created it, and 0 if Go's runtime did.
+    Attributes:
+        time: The time of the change, in nanoseconds on the host's monotonic clock.
+        state: The new state.
+        stack: The goroutine's stack as an index into ``Trace.stacks``, or 0 if there is no stack.
+        reason: The reason why the goroutine stopped, such as "chan send".
+        waker: The id of the goroutine that woke or created this goroutine, or 0 for the Go runtime.
+        waker_stack: The stack index of the waking goroutine.
     """
 
     time: int
@@ -115,9 +127,14 @@ class Transition(msgspec.Struct, gc=False):
 
 @dataclass(frozen=True)
 class Trace:
-    """The transitions of each goroutine of a process, from ``start`` to ``end``.
+    """The parsed execution trace of one Go process.
 
-    ``booted`` is when the monotonic clock was zero, in nanoseconds since the epoch.
+    Attributes:
+        goroutines: Maps each goroutine id to its state changes.
+        stacks: The distinct call stacks in the trace.
+        start: The start of the trace, in nanoseconds on the host's monotonic clock.
+        end: The end of the trace on the same clock.
+        booted: The Unix time, in nanoseconds, at which the monotonic clock was zero.
     """
 
     goroutines: Mapping[int, Sequence[Transition]]
@@ -145,7 +162,10 @@ class Trace:
         return abs(self.booted - other.booted) <= SAME_CLOCK_NS
 
     def overlaps(self, other: Trace) -> bool:
-        """Return whether two traces share a clock and overlap for at least half of the shorter."""
+        """Return whether two traces use the same clock and were recorded at about the same time.
+
+        The overlap must cover at least half of the shorter trace.
+        """
         common = min(self.end, other.end) - max(self.start, other.start)
         shorter = min(self.end - self.start, other.end - other.start)
         return self.shares_clock(other) and 2 * common >= shorter
@@ -160,9 +180,15 @@ class _Batch(NamedTuple):
 
 
 def read(data: bytes, room: float = math.inf) -> Trace:
-    """Decode a whole trace within about ``room`` bytes of memory.
+    """Parse a Go execution trace.
 
-    Raises UnreadableTraceError if it is of another version, too large, cut off or damaged.
+    Args:
+        data: The contents of the trace file.
+        room: The approximate memory limit for parsing, in bytes.
+
+    Raises:
+        UnreadableTraceError: The trace is damaged, truncated, too large or in an unsupported
+            format.
     """
     reader = _TraceReader(int(min(_EVENTS_CAP, room / _EVENT_BYTES)))
     with _refusing_damage():
@@ -172,10 +198,18 @@ def read(data: bytes, room: float = math.inf) -> Trace:
 
 
 def masked(data: bytes, is_secret: Callable[[bytes, bytes], bool]) -> bytes:
-    """Overwrite secrets in a trace's labels, tasks, regions and logs, keeping their length.
+    """Return a copy of an execution trace in which secrets are overwritten.
 
-    ``is_secret`` is called with a key and a text. The key is empty except for the value of a log
-    event. Raises UnreadableTraceError like :func:`read`.
+    The strings in labels, tasks, regions and log events are checked. Each secret is replaced by a
+    placeholder of the same length, so the trace stays valid.
+
+    Args:
+        data: The contents of the trace file.
+        is_secret: Called as ``is_secret(key, text)`` for each string. Only log values have a key.
+            For other strings, the key is empty.
+
+    Raises:
+        UnreadableTraceError: The trace cannot be parsed.
     """
     fresh = bytearray(data)
     with _refusing_damage():

@@ -1,13 +1,19 @@
-"""Aggregates critical paths by function and kind of time, and compares two builds.
+"""Summarizes where messages spend their time, and compares the results of two builds.
 
-The time spent on CPU, disk and network varies by 50 % or more with the speed of the machine. A
-function is therefore only reported for the time in its own waits (``CHOSEN_WAITS``), or for how
-often a message waits in it. For example, the time at a commit timer may rise from 1.3 to 2.6 ms
-because each send now passes it twice. The cause is then not the timer, but the new wait that made
-the two commits sequential.
+The critical paths of the messages are grouped by *place*. A place is a function combined with an
+activity, such as waiting for a lock in ``Send``.
 
-The delays of consecutive messages are correlated. Standard errors are therefore computed from the
-means of consecutive groups of messages (the method of batch means), so one stall counts once.
+CPU, disk and network times vary by 50 % or more with the speed of the machine, so they are not
+reported as changes. The comparison looks at waits that the code controls (``CHOSEN_WAITS``), and at
+the number of waits per message.
+
+The number of waits helps to find the real cause. Suppose that the time at a commit timer rises from
+1.3 to 2.6 ms because each send now waits for the timer twice. The timer has not changed. The cause
+is the new code that runs two commits one after the other.
+
+A single stall delays many consecutive messages, so their latencies are not independent. Standard
+errors are therefore computed from the means of groups of consecutive messages (the method of batch
+means).
 """
 
 from __future__ import annotations
@@ -101,9 +107,10 @@ _Name = Annotated[str, Meta(max_length=NAME_CAP)]
 
 
 class PathPlace(NamedTuple):
-    """The key by which critical paths are added up: a function, and a kind of time such as lock.
+    """A function and an activity in it, such as waiting for a lock in ``Send``.
 
-    Lines shift between builds, so they are not part of it.
+    Message latency is broken down by this key. The key has no line number, because line numbers
+    change between builds.
     """
 
     kind: PieceKind
@@ -111,15 +118,22 @@ class PathPlace(NamedTuple):
 
 
 def place_of(piece: Piece) -> PathPlace:
-    """Return the kind of time and the function that a piece of a critical path counts for.
+    """Return the activity and the function name for one interval of a critical path.
 
-    Closures count for the function that they are in.
+    Time in a closure is attributed to the enclosing function.
     """
     return PathPlace(piece.kind, piece.frames[0].declaration if piece.frames else "")
 
 
 class PerMessage(msgspec.Struct, frozen=True, array_like=True):
-    """The mean and standard deviation of a time or count, with its batch means, if any."""
+    """Statistics for a value that is measured once per message, such as latency.
+
+    Attributes:
+        mean: The mean over all messages.
+        deviation: The standard deviation.
+        batches: The means of 20 groups of consecutive messages, which are used to estimate the
+            standard error. The tuple is empty if the means were not computed.
+    """
 
     mean: _Amount = 0.0
     deviation: _Amount = 0.0
@@ -127,7 +141,7 @@ class PerMessage(msgspec.Struct, frozen=True, array_like=True):
 
     @classmethod
     def from_values(cls, values: Sequence[float]) -> PerMessage:
-        """Summarize one value for each message, given in the order of time."""
+        """Compute the statistics from a chronological list that has one value per message."""
         mean = fmean(values)
         deviation = math.sqrt(fmean([(value - mean) ** 2 for value in values]))
         cuts = [len(values) * n // BATCHES for n in range(BATCHES + 1) if len(values) >= BATCHES]
@@ -140,11 +154,10 @@ class PerMessage(msgspec.Struct, frozen=True, array_like=True):
         return stdev(self.batches) / math.sqrt(BATCHES) if enough else self.deviation
 
     def exceeds(self, other: PerMessage, factor: float = 1.0) -> float:
-        """Return by how many standard errors this mean exceeds ``factor`` times the other mean.
+        """Return a t-statistic for the hypothesis that ``self.mean > factor * other.mean``.
 
-        The square roots of the batch means are compared. Lock waits come in bursts, and the largest
-        burst would otherwise raise the error as much as the mean. The result is 0 if either side
-        has too few batches.
+        The test uses the square roots of the batch means, so that one large burst cannot dominate
+        the variance. The result is 0 if either sample has too few messages.
         """
         if min(len(self.batches), len(other.batches)) < BATCHES:
             return 0.0
@@ -156,11 +169,16 @@ class PerMessage(msgspec.Struct, frozen=True, array_like=True):
 
 
 class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
-    """The ``seconds`` that a message spends in one function on one kind of time, such as locks.
+    """The time that messages spend on one activity in one function, such as a lock wait.
 
-    ``passes`` is the number of waits per message. ``spanned`` is the full duration of these waits,
-    including the work that they waited for. ``occasions`` is the number of separate incidents with
-    long waits. For a stall, ``disjoint`` is the number of incidents that do not overlap in time.
+    Attributes:
+        place: The function and the activity.
+        seconds: The time per message.
+        passes: The number of waits per message.
+        spanned: The total waiting time per message, in seconds. It includes time that is attributed
+            to the work being waited for.
+        occasions: The number of separate incidents with long waits.
+        disjoint: The number of incidents that do not overlap in time. It is only set for stalls.
     """
 
     place: PathPlace
@@ -172,7 +190,7 @@ class PlaceCost(msgspec.Struct, frozen=True, array_like=True):
 
 
 class PathStretch(NamedTuple):
-    """A continuous period that one message spent at one place on one node."""
+    """An uninterrupted period that a message spent on the same activity, function and node."""
 
     place: PathPlace
     line: int
@@ -181,11 +199,14 @@ class PathStretch(NamedTuple):
 
 
 class PathGroup(msgspec.Struct, frozen=True, dict=True):
-    """The aggregated critical paths of a group of messages.
+    """A breakdown of the latency of a group of messages.
 
-    ``example`` is the path of the message with the median latency. ``is_counted`` is true if enough
-    messages could be followed to compare wait counts. ``in_a_row`` lists the functions that make
-    sequential requests, and how many they make.
+    Attributes:
+        latency: The total latency in seconds.
+        costs: The time spent on each activity in each function.
+        in_a_row: The number of sequential requests that each function makes.
+        is_counted: Whether enough messages were fully traced for the wait counts to be reliable.
+        example: The critical path of the message with the median latency.
     """
 
     latency: PerMessage
@@ -199,7 +220,10 @@ class PathGroup(msgspec.Struct, frozen=True, dict=True):
             raise ValueError("no message takes no time")
 
     def at(self, place: PathPlace) -> PlaceCost:
-        """Return the cost per message at a place, which is zero if no message passed it."""
+        """Return the cost per message of one activity in one function.
+
+        The cost is zero if no message spent time there.
+        """
         return self._by_place.get(place) or PlaceCost(place)
 
     @cached_property
@@ -208,31 +232,37 @@ class PathGroup(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def means(self) -> dict[PathPlace, float]:
-        """The seconds per message at each place. They add up to the latency."""
+        """The mean latency in seconds, broken down by function and activity."""
         return {cost.place: cost.seconds.mean for cost in self.costs if cost.seconds.mean}
 
     @cached_property
     def steps(self) -> list[PathPlace]:
-        """The places at which messages wait for a timer, a sync or a result."""
+        """The places in the code where messages wait for a timer, disk sync or other goroutine."""
         return sorted(cost.place for cost in self.costs if cost.passes.mean)
 
     @cached_property
     def starved(self) -> float:
-        """The seconds for which a message waited for a CPU. A timer may be late by as much."""
+        """The mean time per message that goroutines spent waiting for a free CPU, in seconds."""
         return self.seconds_of("runnable")
 
     def seconds_of(self, *kinds: PieceKind) -> float:
-        """Return the seconds per message of these kinds of time, in all functions together."""
+        """Return the mean seconds per message spent on the given activities, such as "disk"."""
         return sum(seconds for place, seconds in self.means.items() if place.kind in kinds)
 
 
 class PathCosts(msgspec.Struct, frozen=True):
-    """The aggregated paths of sends or deliveries, split into ``slowest`` and ``typical``.
+    """A breakdown of the send latency or delivery latency of one run.
 
-    ``mean`` is the mean latency of all messages in seconds. ``unknown_share`` is the share of the
-    latency that could not be explained. It includes ``link_share``, where the path ends at a
-    connection to another process. ``stalls`` lists the places that stalled individual messages,
-    with the seconds that those messages waited there.
+    Attributes:
+        messages: The number of messages that were analyzed.
+        mean: The mean latency in seconds.
+        typical: The breakdown for all messages except the slowest.
+        slowest: The breakdown for the slowest 2 % of the messages (at least three).
+        unknown_share: The fraction of the latency that could not be explained.
+        link_share: The fraction of the latency that could not be followed across a network
+            connection. It is included in ``unknown_share``.
+        stalls: The waits that made individual messages unusually slow.
+        stacks: An example stack for each function and activity.
     """
 
     messages: int
@@ -245,12 +275,18 @@ class PathCosts(msgspec.Struct, frozen=True):
     stacks: list[tuple[PathPlace, Frames]] = []
 
     def frames(self, place: PathPlace) -> Frames:
-        """Return the stack with the most time at a place, or () if no message passed it."""
+        """Return the call stack that accounts for the most time in a given function and activity.
+
+        The stack is empty if no message spent time there.
+        """
         return next((frames for known, frames in self.stacks if known == place), ())
 
 
 def added_up(paths: Sequence[MessagePath]) -> PathCosts:
-    """Add up the paths of more than ``LEAST_SLOWEST`` messages, given in the order of time."""
+    """Combine the critical paths of individual messages into a latency breakdown.
+
+    ``paths`` must be in chronological order and contain more than ``LEAST_SLOWEST`` entries.
+    """
     # Use id() as the key, because hashing a stack is slow and a node stores each stack only once.
     times: dict[tuple[PieceKind, int], int] = defaultdict(int)
     pieces = {}
@@ -388,12 +424,16 @@ COUNTS: tuple[Measure, ...] = ("count", "order")
 
 
 class PathChange(NamedTuple):
-    """A significant change at one place of the critical path.
+    """A significant change in how long or how often messages wait in one function.
 
-    ``measure`` says what ``before`` and ``now`` are: seconds per typical message ("time"), seconds
-    per slow message ("tail"), waits per message ("count"), or sequential requests per message
-    ("order"). ``seconds`` is an upper bound for the time that reverting the change saves per
-    affected message.
+    Attributes:
+        place: The function and the type of wait.
+        measure: The quantity that changed. "time" is the seconds per typical message, and "tail" is
+            the seconds per slow message. "count" is the number of waits per message, and "order" is
+            the number of sequential requests per message.
+        before: The value in the earlier run.
+        now: The value in the later run.
+        seconds: The maximum effect of the change on the latency of an affected message.
     """
 
     place: PathPlace
@@ -404,15 +444,20 @@ class PathChange(NamedTuple):
 
     @property
     def is_queueing(self) -> bool:
-        """Whether the change is time in a queue, which can be the effect of any slower step."""
+        """Whether the change affects queueing time, which can be a symptom of a delay elsewhere."""
         return self.measure not in COUNTS and self.place.kind == "queue"
 
     @property
     def rank(self) -> int:
-        """The sort key that puts likely causes before their effects.
+        """A sort key that puts likely causes before their symptoms.
 
-        The order is: a longer timer or lock, a new wait, requests that became sequential, a more
-        frequent wait, and last more time in a queue.
+        The values are:
+
+        - 0: More time is spent on a timer, lock or system call.
+        - 1: A wait was added or removed.
+        - 2: Requests became sequential.
+        - 3: An existing wait happens more often.
+        - 4: More time is spent in a queue.
         """
         if self.measure == "count":
             return 3 if self.before and self.now else 1
@@ -429,11 +474,11 @@ def _similarity(one: str, other: str) -> float:
 
 
 def under_new_names(before: PathCosts, now: PathCosts) -> PathCosts:
-    """Return a copy of ``before`` in which each moved function has its new name.
+    """Update the function names of an earlier run to match a later run, and return the copy.
 
-    A function counts as moved if it is missing from ``now``, and ``now`` has a new function with
-    the same unqualified name and a similar full name. For example, ``transportv2.(*Conn).Call`` is
-    renamed to ``transport.(*Conn).Call``, so that its costs in the two runs can be compared.
+    This keeps a function comparable after it has moved to another package or type. For example,
+    ``transportv2.(*Conn).Call`` becomes ``transport.(*Conn).Call``. Two names are matched if they
+    are similar, end with the same identifier, and each appear in only one of the runs.
     """
 
     def functions(side: PathCosts) -> set[str]:
@@ -465,12 +510,12 @@ def under_new_names(before: PathCosts, now: PathCosts) -> PathCosts:
 
 
 def changed(before: PathCosts, now: PathCosts) -> tuple[list[PathChange], list[PathChange]]:
-    """Return the functions in which messages wait more, and those in which they wait less.
+    """Compare the waits of two runs, and return ``(regressions, improvements)``.
 
-    One long wait, such as a poll, hides the steps that run in parallel with it. Adding or removing
-    that wait takes them off the critical path or puts them back, although they did not change. If
-    the latency changed and one wait outweighs all changes in the opposite direction, those changes
-    are therefore dropped. Changes in tail latency are always kept.
+    A new long wait can hide shorter waits that run in parallel with it, so that they falsely appear
+    to have improved. If latency rose and one regression outweighs all improvements, the
+    improvements are therefore omitted. The reverse applies if latency fell. Changes in tail latency
+    are always reported.
     """
     more, less = grown(before, now), grown(now, before)
     if is_slower(before, now) and _hides(more, less):
@@ -486,10 +531,10 @@ def _hides(added: Sequence[PathChange], gone: Sequence[PathChange]) -> bool:
 
 
 def grown(before: PathCosts, now: PathCosts) -> list[PathChange]:
-    """Return a change for each function in which messages wait longer or more often.
+    """Find the functions in which messages wait longer or more often than in the earlier run.
 
-    The likely cause comes first. A wait is left out if it was only renamed, or if an additional
-    sequential request explains its increase.
+    The list has one entry per function, starting with the most likely cause. It excludes functions
+    that were merely renamed, and increases that are side effects of a new sequential request.
     """
     serial = _more_in_a_row(before.typical, now.typical)
     # An additional sequential request passes existing waits again and shifts the phase of their
@@ -573,9 +618,10 @@ def _lateness(before: PathGroup, now: PathGroup) -> dict[PathPlace, float]:
 
 
 def tail_only(costs: PathCosts) -> Iterator[PathChange]:
-    """Yield the waits that repeatedly dominate the slowest messages, and hardly affect others.
+    """Yield the waits that repeatedly delay the slowest messages but barely affect the others.
 
-    A timer that typical messages also pass must take at least ``LATE_TIMER_SECONDS``.
+    Any timer occasionally fires late. Waits of less than 20 ms are therefore ignored if typical
+    messages use the same timer.
     """
     slowest = costs.slowest
     for place, seconds in slowest.means.items():

@@ -92,7 +92,11 @@ def _profile_class() -> Any:
 
 
 def parse(data: bytes) -> Any:
-    """Return the message of an uncompressed profile. Raises ValueError if damaged or too large."""
+    """Parse an uncompressed pprof profile into a protobuf message.
+
+    Raises:
+        ValueError: The profile is damaged or too large.
+    """
     if len(data) > CAP:
         raise ValueError("larger than any real profile")
     try:
@@ -106,9 +110,13 @@ def parse(data: bytes) -> Any:
 
 
 def varints(data: bytes) -> list[int]:
-    """Decode a series of varints of less than 2 MiB. Raises ValueError if the last one is cut.
+    """Decode a sequence of variable-length integers (varints).
 
-    They are wrapped up as the packed locations of a sample, so that protobuf decodes them in C.
+    For speed, the work is done by the C decoder of the protobuf library. ``data`` must be smaller
+    than 2 MiB.
+
+    Raises:
+        ValueError: The data ends in the middle of an integer.
     """
     size, sample = len(data), _profile_class()().sample.add()
     try:
@@ -122,9 +130,10 @@ def varints(data: bytes) -> list[int]:
 
 
 def of_text(text: bytes) -> bytes | None:
-    """Convert a text profile (``?debug=1``) to the binary format. Return None for other text.
+    """Convert a heap, mutex or block profile from text (``?debug=1``) to the binary pprof format.
 
-    The text format has raw sample counts, which are scaled in the same way as pprof scales them.
+    Raw sample counts are scaled to estimated totals, as ``go tool pprof`` does. The result is None
+    if the text is not such a profile.
     """
     if not (head := TEXT_HEADER.match(text)):
         return None
@@ -161,7 +170,11 @@ def _scaled(objects: int, size: int, period: int) -> tuple[int, int]:
 
 
 def decode(data: bytes, wanted: Collection[str]) -> dict[str, Profile]:
-    """Return a profile for each ``wanted`` sample type in the data, or {} if it is damaged."""
+    """Parse uncompressed pprof data, and return one profile per sample type.
+
+    ``wanted`` lists the sample types to extract, such as "cpu" or "alloc_space". Types that the
+    data does not contain are omitted. If the data is damaged, the result is empty.
+    """
     try:
         return _decode(parse(data), wanted)
     except (ValueError, LookupError):

@@ -1,4 +1,4 @@
-"""The model of all profiles and dumps: stacks of frames, each with a weight."""
+"""Defines the frames and call stacks that represent Go profiles and goroutine dumps."""
 
 from __future__ import annotations
 
@@ -56,7 +56,14 @@ found."""
 
 
 class Frame(NamedTuple):
-    """A line of code. In the server's ``own`` code, ``file`` is relative to its repository."""
+    """One frame of a Go call stack.
+
+    Attributes:
+        function: The function name, including the import path of its package.
+        file: The source file. For server code, the path is relative to the repository if possible.
+        line: The line number.
+        own: Whether the code belongs to the server rather than to Go or a library.
+    """
 
     function: str
     file: str
@@ -65,17 +72,17 @@ class Frame(NamedTuple):
 
     @property
     def name(self) -> str:
-        """The function as Go programmers write it: ``message.(*App).Send``."""
+        """The short name of the function, such as ``message.(*App).Send``."""
         return self.function.rpartition("/")[2]
 
     @property
     def position(self) -> str:
-        """File name and line: ``send.go:488``."""
+        """The file name and line number, such as ``send.go:488``."""
         return f"{self.file.rpartition('/')[2]}:{self.line}"
 
     @property
     def declaration(self) -> str:
-        """The name of the function, or of the enclosing function for a closure."""
+        """The full function name without a closure suffix such as ``.func1``."""
         return _declaration(self.function)
 
     @property
@@ -85,18 +92,21 @@ class Frame(NamedTuple):
 
     @property
     def third_party(self) -> bool:
-        """Whether it is in a library that is neither Go's nor the server's."""
+        """Whether this frame belongs to a third-party library rather than to Go or the server."""
         host = self.package.partition("/")[0]
         return not self.own and "." in host and host != "golang.org"
 
     @property
     def receiver(self) -> str:
-        """The type of a method with a pointer receiver; for other functions, their declaration."""
+        """The receiver type of the method, such as ``net.(*netFD)``.
+
+        If the function has no pointer receiver, the function's name is returned instead.
+        """
         receiver, found, _ = self.function.partition(").")
         return f"{receiver})" if found else self.declaration
 
     def follows(self, other: Frame) -> bool:
-        """Return whether this is a later line of the same function."""
+        """Return whether this frame is in the same function as ``other``, but on a later line."""
         return self.line > other.line and self.declaration == other.declaration
 
 
@@ -104,11 +114,14 @@ Frames = tuple[Frame, ...]
 
 
 class Stack(NamedTuple):
-    """A stack, innermost frame first, with a value in nanoseconds, bytes, objects or goroutines.
+    """A call stack and the value that was measured for it.
 
-    The other fields are for text dumps. ``state`` is the goroutine state that Go printed. ``line``
-    is the line in the file at which the stack first occurs. ``minutes`` is the longest time that a
-    goroutine with this stack has been blocked.
+    Attributes:
+        frames: The frames, starting with the innermost.
+        value: The nanoseconds, bytes, objects or goroutines, depending on the type of profile.
+        state: The goroutine state that Go printed (text dumps only).
+        line: The line of the dump on which the stack first appears (text dumps only).
+        minutes: The longest time that a goroutine with this stack was blocked (text dumps only).
     """
 
     frames: Frames
@@ -120,9 +133,14 @@ class Stack(NamedTuple):
 
 @dataclass(frozen=True)
 class Profile:
-    """The stacks of one process. ``time`` (epoch) and ``duration`` are seconds, 0 if unknown.
+    """A profile or goroutine dump of one process.
 
-    One sample of a heap or CPU profile stands for ``period`` bytes or nanoseconds; 0 if unknown.
+    Attributes:
+        stacks: The sampled call stacks and their values.
+        time: The time of the recording in epoch seconds, or 0 if unknown.
+        duration: The length of the recording in seconds, or 0 if unknown.
+        period: The sampling interval, or 0 if unknown. The unit is bytes for a heap profile and
+            nanoseconds for a CPU profile.
     """
 
     stacks: Sequence[Stack]
@@ -132,7 +150,7 @@ class Profile:
 
     @property
     def total(self) -> float:
-        """The sum over all stacks."""
+        """The sum of the values of all stacks."""
         return sum(stack.value for stack in self.stacks)
 
 
@@ -171,16 +189,20 @@ def _as_written(function: str, file: str) -> str:
 
 
 def package_of(file: str) -> str:
-    """Guess a package's import path from a source file, since gin's stacks don't name it."""
+    """Guess the import path of a Go package from the path of one of its source files.
+
+    This is needed for stack traces from the gin web framework, which omit package names.
+    """
     folder = file.rpartition("/")[0]
     standard = _IN_GOROOT.search(folder)
     return standard[1] if standard else _VERSION.sub("", folder)
 
 
 def with_main_module(stacks: list[Stack]) -> list[Stack]:
-    """Mark the frames of the main module as the program's own code.
+    """Return the stacks with the frames of the main Go module marked as the program's own code.
 
-    After ``go install``, the paths of that module contain a version and look like a dependency.
+    This is needed for programs built with ``go install``. Their source paths contain a version
+    number, so their code would otherwise be mistaken for a dependency.
     """
     frames = {frame for stack in stacks for frame in stack.frames}
     if any(frame.own and frame.package != "main" for frame in frames):
@@ -200,7 +222,11 @@ def with_main_module(stacks: list[Stack]) -> list[Stack]:
 
 
 def frame(function: str, file: str, line: int) -> Frame:
-    """Return a frame that is equal in every kind of profile, wherever the server was built."""
+    """Create a stack frame with a normalized function name and file path.
+
+    Type arguments and the server's build directory are removed, so that frames from different
+    profiles and builds can be compared.
+    """
     # Some profiles spell out the type arguments of generic functions.
     head, generic, rest = function.partition("[")
     function = f"{head}[...]{rest.rpartition(']')[2]}" if generic else head
@@ -217,12 +243,12 @@ def owner(frames: Frames) -> Frame | None:
 
 
 def panics(frames: Frames) -> bool:
-    """Return whether a stack is inside a panic, or inside a logger's Panic or Fatal."""
+    """Return whether a stack contains a panic or a call to a logger's Panic or Fatal method."""
     return in_panic(frames) or any(_RAISES.search(frame.function) for frame in frames)
 
 
 def in_panic(frames: Frames) -> bool:
-    """Return whether a stack is inside a panic, including a deferred function that recovers it."""
+    """Return whether a stack was captured during a panic or while recovering from a panic."""
     return any(map(_is_panic, frames))
 
 
@@ -233,10 +259,11 @@ def _is_panic(frame: Frame) -> bool:
 
 
 def blamed(frames: Frames, message: str) -> Frames:
-    """Return the frame that is responsible for a crash, followed by its callers.
+    """Trim the stack of a crash so that it starts at the frame that is responsible.
 
-    This is the program's innermost frame, or that of a dependency if the program is not on the
-    stack. The result is empty if all frames belong to Go itself.
+    The responsible frame is normally the innermost frame of the program's own code, ignoring
+    logging and assertion helpers. If the stack has no such frame, a third-party library is blamed.
+    The result is empty if all frames belong to Go itself.
     """
     # Above the call of panic are the deferred functions that caught it.
     frames = frames[max((n for n, f in enumerate(frames) if _is_panic(f)), default=0) :]
@@ -256,9 +283,10 @@ def blamed(frames: Frames, message: str) -> Frames:
 
 
 def launchers(stacks: Iterable[Sequence[Frame]]) -> set[str]:
-    """Return the helper functions that only start goroutines for others, such as a ``SafeGo``.
+    """Return the names of wrapper functions that only start goroutines, such as ``SafeGo``.
 
-    They are at the root of stacks that go on into many different packages.
+    A function counts as a wrapper if it is the entry point of goroutines and directly calls into at
+    least five different packages.
     """
     launched: dict[str, set[str]] = defaultdict(set)
     for frames in filter(None, stacks):
@@ -269,7 +297,7 @@ def launchers(stacks: Iterable[Sequence[Frame]]) -> set[str]:
 
 
 def size_of(frames: Frames) -> int:
-    """Return the bytes of memory that a stack takes, roughly."""
+    """Estimate the memory needed to store a stack, in bytes."""
     return 200 + 16 * len(frames)
 
 
@@ -282,16 +310,19 @@ def summed(stacks: Iterable[Stack]) -> dict[Frames, float]:
 
 
 def merged(stacks: Iterable[Stack]) -> list[Stack]:
-    """Add up stacks with equal frames, and leave out those that cancel each other out."""
+    """Merge identical stacks by adding their values, and drop stacks whose total is zero."""
     return [Stack(frames, value) for frames, value in summed(stacks).items() if value]
 
 
 def scaled(stacks: Iterable[Stack], factor: float) -> list[Stack]:
-    """Return the stacks with their values multiplied."""
+    """Return copies of the stacks with each value multiplied by ``factor``."""
     return [Stack(s.frames, s.value * factor, s.state, s.line) for s in stacks]
 
 
 def difference(before: Profile, after: Profile) -> Profile:
-    """Subtract two profiles of one process. Stacks whose value decreased become negative."""
+    """Subtract an earlier profile from a later profile of the same process.
+
+    If the value of a stack decreased, its value in the result is negative.
+    """
     stacks = merged([*after.stacks, *scaled(before.stacks, -1)])
     return Profile(stacks, before.time, after.time - before.time, after.period)

@@ -1,8 +1,12 @@
-"""Derives the roles of goroutines from execution traces, for use in critical path analysis.
+"""Infers from execution traces how goroutines work together.
 
-For each goroutine, this module finds where it waits for work, which goroutines it hands work to,
-and which goroutine on another node writes to the connection that it reads. None of this depends on
-the server's function names.
+Critical path analysis needs to know three things about each goroutine:
+
+- Where does it wait when it is idle?
+- Which goroutines does it pass work to?
+- If it reads from a network connection, which goroutine writes to the other end?
+
+This module answers these questions without relying on the server's function names.
 """
 
 from __future__ import annotations
@@ -44,9 +48,12 @@ _TIME = attrgetter("time")
 
 
 class TracedNode:
-    """The trace of one process. Stacks are given by their index in it.
+    """The execution trace of one node, with lookup tables for critical path analysis.
 
-    ``delays`` maps each other node to the minimum transit time from that node, in nanoseconds.
+    The tables identify each stack by its index in ``trace.stacks``.
+
+    Attributes:
+        delays: The minimum network delay from each other node to this node, in nanoseconds.
     """
 
     def __init__(self, name: str, trace: Trace) -> None:
@@ -86,10 +93,14 @@ class TracedNode:
 
 @dataclass(eq=False)
 class Goroutine:
-    """One goroutine in a node's execution trace, with its changes of state.
+    """One goroutine in a node's execution trace.
 
-    ``asked`` has the indexes of the transitions just before which it woke another goroutine. If it
-    reads a connection between nodes, ``peer`` is the goroutine that writes to it.
+    Attributes:
+        node: The node on which the goroutine ran.
+        transitions: The goroutine's state changes in chronological order.
+        asked: Records when this goroutine woke another goroutine. Each entry is the index of this
+            goroutine's next state change.
+        peer: If this goroutine reads from another node, the goroutine that writes the data.
     """
 
     node: TracedNode
@@ -98,24 +109,28 @@ class Goroutine:
     peer: Goroutine | None = None
 
     def index_at(self, time: int) -> int:
-        """Return the index of the last transition before ``time``; -1 if there is none."""
+        """Return the index of the last state change before ``time``, or -1 if there is none."""
         return bisect_left(self.transitions, time, key=_TIME) - 1
 
     def waits(self) -> Iterator[tuple[Transition, Transition]]:
-        """Yield the transitions with which each wait began and ended."""
+        """Yield a ``(blocked, woken)`` pair of state changes for each time the goroutine waited."""
         return (pair for pair in pairwise(self.transitions) if pair[0].state == "waiting")
 
     def is_idle(self, wait: Transition) -> bool:
-        """Return whether this wait was for new work, and not a part of handling some."""
+        """Return whether the goroutine was waiting for a new task during the given wait."""
         return self.node.site[wait.stack] in (0, self._idle_site)
 
     def busy_since(self, time: int) -> int:
-        """Return when the goroutine last woke from idling before ``time``, or was first seen."""
+        """Return the start time of the task that the goroutine was working on at ``time``.
+
+        A task starts when the goroutine stops being idle. If the goroutine has not been idle yet,
+        the time of its first event is returned.
+        """
         return self._got_work[max(0, bisect_left(self._got_work, time) - 1)]
 
     @cached_property
     def is_reader(self) -> bool:
-        """Whether the goroutine starts any network wait during the trace."""
+        """Whether the goroutine blocks on the network at least once during the trace."""
         return any(transition.reason == "network" for transition in self.transitions)
 
     @cached_property
@@ -163,12 +178,14 @@ def is_timeout(wait: Transition, woken: Transition) -> bool:
 
 
 def connected(traces: Mapping[str, Trace]) -> list[TracedNode]:
-    """Return a node for each trace, with each network reader linked to its writer (``peer``).
+    """Build a ``TracedNode`` for each trace, and pair the goroutines that share a connection.
 
-    Traces do not identify connections, but a reader wakes up after each write of its peer and at no
-    other time. Pairs are therefore chosen greedily by their Dice coefficient. For example, a reader
-    woke 40 times, 38 of them just after one of a writer's 42 writes. The coefficient is then 2 * 38
-    / (40 + 42).
+    Go traces do not identify network connections, so readers and writers are paired by timing. A
+    reader should wake up just after each write from the other end. The best matches are paired
+    first, and each writer is stored in its reader's ``peer`` attribute.
+
+    Matches are scored with the Dice coefficient. For example, with 40 wake-ups, 42 writes and 38
+    coincidences, the score is 2 * 38 / (40 + 42).
     """
     nodes = [TracedNode(name, trace) for name, trace in traces.items()]
     traffic = {node: NetworkEvents.of(node.trace) for node in nodes}
@@ -207,9 +224,10 @@ def _least_delay(sender: NetworkEvents, receiver: NetworkEvents, nodes: int) -> 
 
 
 def least_round_trip(nodes: Sequence[TracedNode]) -> int:
-    """Return the nanoseconds that even the fastest round trip takes on the slowest link.
+    """Return the network round-trip time between the two most distant nodes, in nanoseconds.
 
-    Unlike the mean network time, this does not grow when busy nodes are late to read.
+    The estimate is a lower bound based on the fastest packets. It therefore does not grow when a
+    busy node is slow to read from its sockets.
     """
     trips = (delay + other.delays[node] for node in nodes for other, delay in node.delays.items())
     return max(trips, default=0)

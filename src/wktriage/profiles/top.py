@@ -21,7 +21,14 @@ _HEAD = re.compile(
 
 
 class TopRow(NamedTuple):
-    """A function's share of the total (0 to 1), without (``flat``) and with (``cum``) callees."""
+    """One row in the output of ``go tool pprof -top``.
+
+    Attributes:
+        frame: The function that the row describes.
+        flat: The function's share of the total cost (0 to 1), excluding the functions it calls.
+        cum: The function's share of the total cost (0 to 1), including the functions it calls.
+        line: The line number of the row in the input.
+    """
 
     frame: Frame
     flat: float
@@ -30,7 +37,13 @@ class TopRow(NamedTuple):
 
 
 class Table(NamedTuple):
-    """A parsed table. ``kind`` is pprof's sample type, and ``lines`` has its line numbers."""
+    """The parsed output of ``go tool pprof -top``.
+
+    Attributes:
+        kind: The sample type, such as "cpu".
+        rows: The rows of the table.
+        lines: The numbers of the input lines that belong to the table.
+    """
 
     kind: str
     rows: list[TopRow]
@@ -38,7 +51,11 @@ class Table(NamedTuple):
 
     @property
     def responsible(self) -> TopRow | None:
-        """The innermost function of the program that most of the program's cost goes through."""
+        """The row of the function that most likely causes the program's cost, or None.
+
+        The candidates are the program's own functions with a high cumulative cost. A function that
+        does the work itself is preferred over its callers.
+        """
         own = [row for row in self.rows if row.frame.own and row.cum > 0]
         least = DOMINANT_SHARE * max((row.cum for row in own), default=0)
         return min(
@@ -49,7 +66,10 @@ class Table(NamedTuple):
 
 
 def parse(lines: Iterable[tuple[int, bytes]]) -> Table:
-    """Return the first table in numbered lines; it has no rows if there is none."""
+    """Parse the first ``pprof -top`` table in a sequence of ``(line_number, text)`` pairs.
+
+    If the input contains no table, an empty table is returned.
+    """
     kind, rows, numbers = "", list[TopRow](), set[int]()
     for number, line in lines:
         text = unwrap(line[:1000]).text.rstrip()

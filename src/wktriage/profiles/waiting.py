@@ -59,14 +59,19 @@ wins."""
 
 @dataclass
 class CallSite:
-    """The non-idle goroutines that were sampled at one line of the server's code.
+    """The goroutines that were found working or blocked at one line of the server's code.
 
-    ``counts`` maps each node to the number of these goroutines in each sample. ``workers`` maps
-    each node to the mean number of goroutines that run the same loops, including idle ones.
-    ``stacks`` maps each call path to its mean number of goroutines, and ``samples`` maps it to the
-    (node, sample index) pairs in which it occurs. ``depth`` is the number of server frames on the
-    first call path. ``minutes`` is the longest blocking time that a text dump reports.
-    ``takes_work`` is true for workers, and false for a periodic job that pauses in its loop.
+    Attributes:
+        frame: The line of code.
+        activity: What the goroutines were doing, such as waiting for a lock.
+        depth: The number of server frames in the first stack that was found at this line.
+        minutes: The longest blocking time that a text dump reports.
+        takes_work: Whether the goroutines are workers rather than periodic background jobs.
+        counts: For each node, the number of goroutines at this line in each sample.
+        workers: For each node, the mean size of the goroutines' worker pools, including idle
+            workers.
+        stacks: For each call stack, the mean number of goroutines.
+        samples: For each call stack, the samples that contain it, as ``(node, index)`` pairs.
     """
 
     frame: Frame
@@ -81,7 +86,7 @@ class CallSite:
 
     @cached_property
     def nodes(self) -> dict[str, float]:
-        """The mean number of goroutines by node."""
+        """A mapping from each node to its mean number of goroutines at this line of code."""
         return {node: sum(counts) / len(counts) for node, counts in self.counts.items()}
 
     @cached_property
@@ -102,9 +107,10 @@ class CallSite:
 
 @lru_cache(maxsize=5_000)
 def activity(frames: Frames, state: str) -> Activity:
-    """Return what a goroutine does at its innermost line of the server's code.
+    """Classify a goroutine's activity, such as "lock" or "sleep", from its stack and state.
 
-    A lock, sleep, full channel or call of the runtime inside a third-party library is a "result".
+    Locks, sleeps and similar waits inside a third-party library are classified as "result". From
+    the server's point of view, the goroutine is simply waiting for the library to return.
     """
     called = list(takewhile(lambda f: not f.own, frames))
     names = [state, *(frame.function for frame in called)]
@@ -122,10 +128,14 @@ def activity(frames: Frames, state: str) -> Activity:
 
 
 def call_sites(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]) -> list[CallSite]:
-    """Group the sampled non-idle goroutines by line of code, the largest group first.
+    """Group the sampled goroutines by line of code and activity, and list the largest group first.
 
-    A line has one site for each activity. Goroutines without the server's own code, or that serve
-    metrics, profiles or traces, are left out. ``idle`` are samples from before the load, if any.
+    Only goroutines that run server code are included. Idle workers and monitoring requests, such as
+    metric scrapes, are ignored.
+
+    Args:
+        samples: The goroutine profiles of each node under load.
+        idle: Goroutine profiles from before the load, which help to recognize idle workers.
     """
     everything = [s for profiles in samples.values() for p in profiles for s in p.stacks]
     before_load = [stack for profile in idle for stack in profile.stacks]
@@ -158,7 +168,10 @@ def call_sites(samples: Mapping[str, Sequence[Profile]], idle: Iterable[Profile]
 
 
 def busy_stacks(found: Iterable[CallSite]) -> list[Stack]:
-    """Return the stacks of these call sites, each with its mean number of goroutines."""
+    """Return all stacks of the given call sites.
+
+    The value of each stack is the mean number of goroutines that had that stack.
+    """
     return [Stack(frames, n, site.activity) for site in found for frames, n in site.stacks.items()]
 
 
@@ -203,12 +216,14 @@ def _calls(stacks: Iterable[Frames]) -> dict[Frames, Frames]:
 
 
 def holder(waiters: CallSite, others: Iterable[CallSite]) -> CallSite | None:
-    """Return the call site of the likely holder of a lock or semaphore, or None.
+    """Guess which call site holds the lock or semaphore that other goroutines are waiting for.
 
-    Go does not record lock holders, so the holder is inferred. A candidate has passed the line at
-    which the others wait and is still in that function. For a lock, a goroutine that sleeps or
-    works in the same file or type is also a candidate. The candidate must be present when at least
-    half of the waiters were sampled.
+    Go does not record lock holders. This function therefore looks for a goroutine that is in the
+    same function as the waiters, but on a later line. For a lock, it also considers goroutines that
+    are working or sleeping in the same file, or in a method of the same type.
+
+    A candidate must have been sampled at the same time as at least half of the waiters. The result
+    is None if there is no such candidate.
     """
     line = waiters.frame
 

@@ -1,13 +1,19 @@
-"""Removes secrets from evidence before it becomes a bundle, and counts them.
+"""Removes secrets from evidence before the evidence is stored in a bundle.
 
-In configuration, only values known to be harmless are kept: numbers, times, files, hosts, and words
-that WuKongIM and Go use. All others are replaced by a short keyed hash. In rows, logs, scrapes and
-profiles, these are hidden: values of names such as "password", random-looking words, secrets found
-in the configuration, and unknown words in sentences about secrets. The names of Go's functions
-and files are kept.
+In configuration files, a value is kept only if it is known to be harmless, such as a duration or a
+host name. All other values are replaced by a short keyed hash.
 
-Whatever a user gives is opened inside :func:`input_scope`. The secrets of its configuration files
-and of the environment are then known to every redactor: in conversion, analysis and export.
+In logs, metrics, profiles and JSON files, the following text is redacted:
+
+- The values of fields such as "password".
+- Words that look randomly generated.
+- Secrets that were found in the configuration.
+- Unrecognized words in sentences that mention a secret.
+
+The names of Go functions and source files are kept.
+
+Always open user input inside :func:`input_scope`. Every redactor then knows the secrets from the
+environment and from the input's configuration files.
 """
 
 from __future__ import annotations
@@ -84,9 +90,10 @@ class Redactions(TypedDict):
 
 @contextmanager
 def input_scope() -> Iterator[None]:
-    """Open a scope in which all redactors hide the secrets of the input.
+    """Share a set of known secrets with all redactors that are created in the ``with`` block.
 
-    These are the secrets in the environment, and those that :func:`learn_input` adds.
+    The set initially contains the secrets from the ``WK_*`` environment variables. Call
+    :func:`learn_input` to add the secrets from configuration files.
     """
     redactor = Redactor()
     redactor.learn_environment()
@@ -98,7 +105,11 @@ def input_scope() -> Iterator[None]:
 
 
 def learn_input(path: Path) -> None:
-    """Add the secrets of a configuration file, or of those in a folder, to the input's scope."""
+    """Find the secrets in configuration files, and register them for redaction.
+
+    ``path`` is a single file or a directory to search. The secrets stay registered until the
+    enclosing :func:`input_scope` block exits.
+    """
     files = (path / name for name, _ in evidence_files.walk(path)) if path.is_dir() else [path]
     redactor = Redactor()
     for file in islice((f for f in files if _SETTINGS_FILE.search(f.name)), CONFIGS_CAP):
@@ -109,7 +120,10 @@ def learn_input(path: Path) -> None:
 
 
 def without_input_secrets(line: bytes) -> bytes:
-    """Redact a line if it has a secret of the current input. This is fast enough for every line."""
+    """Redact a line if it contains a secret that is registered in the active :func:`input_scope`.
+
+    Other lines are returned unchanged. The check is fast enough to run on every line of a log.
+    """
     if not (secrets := INPUT_SECRETS.get()):
         return line
     redactor = _cached_redactor(secrets)
@@ -122,10 +136,11 @@ def redact_text(text: str, redactor: Redactor | None = None) -> str:
 
 
 def redact_sentence(text: str) -> str:
-    """Redact a sentence that wktriage generated, in case it quotes an unredacted value.
+    """Redact any secrets that are quoted in a message written by wktriage.
 
-    Only known secrets, known formats and named values are hidden. Words are never guessed to be
-    secret, because the sentence or a quotation in it may well mention a password.
+    This function hides known secrets, common token formats, and the values of fields such as
+    "password". Unlike :func:`redact_text`, it keeps unrecognized words, so that a message that
+    merely mentions a password stays readable.
     """
     return _redacted(text, None, INPUT_SECRETS.get(), prose=False)
 
@@ -143,7 +158,11 @@ def _redacted(text: str, redactor: Redactor | None, secrets: frozenset[str], *, 
 
 
 def redact_output(output: bytes, command: str, environment: Mapping[str, str]) -> bytes:
-    """Redact what a shell command printed, including secrets from its text and its environment."""
+    """Redact the secrets in the output of a shell command.
+
+    The command line and the environment variables are searched for secrets first, so that those
+    values are also recognized in the output.
+    """
     found = [command[start:end] for start, end, _ in detection.find(command, {})]
     # A command that contains user:password may print only the password.
     redactor = Redactor(secret.rpartition(":")[2] for secret in found)
@@ -154,7 +173,10 @@ def redact_output(output: bytes, command: str, environment: Mapping[str, str]) -
 
 
 def learn(name: str, text: str, redactor: Redactor) -> None:
-    """Teach ``redactor`` the secrets in a configuration file."""
+    """Find the secrets in the text of a configuration file, and register them with the redactor.
+
+    ``name`` is the file name, which determines the format. A file that cannot be parsed is ignored.
+    """
     # Execution traces are usually named trace.out, and unknown suffixes count as configuration.
     if execution_trace.HEADER.match(_encoded(text[:16])):
         return
@@ -163,9 +185,10 @@ def learn(name: str, text: str, redactor: Redactor) -> None:
 
 
 def redact_tree(root: Path, redactor: Redactor | None = None) -> Redactions:
-    """Redact every file under ``root`` in place; return the document for redaction.json.
+    """Redact all files in a directory tree in place, and return a summary for redaction.json.
 
-    Configuration files are read first, and their secrets redacted in all files.
+    Configuration files are read first, so that their secrets can be removed from all other files. A
+    file that cannot be searched is deleted and replaced by an ``.err`` file.
     """
     files = {name: root / name for name, _ in sorted(evidence_files.walk(root))}
     redactor = redactor or Redactor()

@@ -24,17 +24,22 @@ _SECTION = re.compile(r"\s*\[([^\]]+)\]\s*")
 
 
 def is_configuration(name: str) -> bool:
-    """Return whether a file (by its path in the bundle) is redacted as configuration."""
+    """Return whether a path in a bundle should be redacted as a configuration file.
+
+    Files with an unknown extension count as configuration, so that the stricter rules apply to
+    them.
+    """
     path = PurePath(name)
     named = path.parts[0] in {"config", "env.txt"}
     return path.suffix != ".err" and (named or path.suffix not in EVIDENCE)
 
 
 def redact(name: str, text: str, redactor: Redactor) -> str:
-    """Return a configuration file with a hash for each value that is not known to be harmless.
+    """Return the text of a configuration file with all possible secrets redacted.
 
-    Comments are removed, because they often contain old passwords. Raises ValueError for an invalid
-    file.
+    A value is kept only if it is known to be harmless. Comments are removed, because they often
+    contain old passwords. The extension of ``name`` determines the file format. Raises ValueError
+    if the text cannot be parsed.
     """
     suffix = PurePath(name).suffix
     redactor.counts.update("comment" for _ in _COMMENT.finditer(text))

@@ -1,7 +1,10 @@
-"""Finds secrets in text: known values, known token formats, and values of names such as "password".
+"""Finds secrets in text.
 
-In a sentence that mentions a secret, every word that is not known to be harmless counts as one. All
-repetitions in regular expressions are possessive or bounded, so that matching takes linear time.
+The search detects previously learned secrets, common token formats, and the values of fields such
+as "password". If a sentence mentions a secret, all unrecognized words in the sentence are also
+treated as secrets.
+
+The regular expressions use possessive or bounded repetitions, so that matching takes linear time.
 """
 
 from __future__ import annotations
@@ -69,7 +72,10 @@ def _hints(word: bytes) -> bool:
 
 
 def suspicious(data: bytes) -> bool:
-    """Return whether evidence may contain a secret. This is fast, as most words repeat."""
+    """Return whether the data might contain a secret and needs a full search.
+
+    This check is fast, because the result for each word is cached and most words repeat.
+    """
     return bool(_MARK.search(data)) or any(map(_hints, set(data.translate(_SPACED).split())))
 
 
@@ -83,7 +89,11 @@ def _random(text: str, name: str) -> Iterator[Span]:
 
 
 def webhook_tokens(text: str, name: str) -> Iterator[Span]:
-    """Yield the parts of a webhook's URL path that are not words; ``name`` is the text's field."""
+    """Yield the (start, end) positions of possible secret tokens in the paths of webhook URLs.
+
+    ``name`` is the name of the field that contains the text. URLs are searched only if the name or
+    the text contains a word such as "hook" or "callback".
+    """
     for url in _URL_PATH.finditer(text) if _WEBHOOK.search(f"{name} {text}") else ():
         for segment in _SEGMENT.finditer(text, *url.span(1)):
             if re.search(r"\d{4}", segment[0]) or not vocabulary.is_known(segment[0]):
@@ -159,7 +169,10 @@ def _unknown_words(text: str) -> Iterator[Span]:
 
 
 def lowered(text: str) -> str:
-    """Convert A to Z to lower case; unlike ``str.lower``, this never changes the length."""
+    """Convert only the ASCII letters in a text to lowercase.
+
+    Unlike ``str.lower``, this function never changes the length of the text.
+    """
     return text.translate(_TO_LOWERCASE)
 
 
@@ -214,11 +227,15 @@ def _masked(frame: re.Match[str]) -> str:
 def find(
     text: str, known: Mapping[str, str], name: str = "", nested: int = 0, *, prose: bool = True
 ) -> Iterator[tuple[int, int, str]]:
-    """Yield start, end and rule of each secret in a text.
+    """Yield a (start, end, rule name) tuple for each secret in a text.
 
-    ``known`` maps the first characters of each known secret to all of it, in lower case. ``name``
-    is the field or setting that contains the text. With ``prose``, the unknown words of a sentence
-    that mentions a secret count as secrets.
+    Args:
+        text: The text to search.
+        known: The secrets that are already known, in lowercase. Each key is a prefix to search for,
+            and its value is the complete secret.
+        name: The name of the field or setting that contains the text.
+        nested: The recursion depth, which is used internally to decode escaped text.
+        prose: Whether to also report unrecognized words in sentences that mention a secret.
     """
     yield from ((*span, "known-secret") for span in _known(text, known))
     text = _FRAME.sub(_masked, text)

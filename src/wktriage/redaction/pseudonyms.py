@@ -1,9 +1,11 @@
-"""Replaces ids of users, channels and devices, and client addresses, by pseudonyms.
+"""Replaces user ids, channel ids, device ids and client IP addresses with pseudonyms.
 
-An id is recognised by the name before it, as in WuKongIM's log fields and error texts. Once known,
-it is also replaced where it has no name or is joined to other text, as in ``user_ID``, unless it
-is a common word or a short number. A pseudonym is a keyed hash:
-the same in every file and export, and of no use without the key.
+An id is first recognized by its field name, as in ``uid=alice42``. The id is then also replaced in
+other text, such as ``user_alice42``. This second step is skipped for ids that are common words or
+short numbers.
+
+A pseudonym is a keyed hash, so an id gets the same pseudonym in every file and export. The id
+cannot be recovered without the key.
 """
 
 from __future__ import annotations
@@ -96,7 +98,10 @@ numbers may be ports or counts."""
 
 
 class Pseudonyms:
-    """Rewrites the files of one bundle. Call :meth:`learn` on all, then :meth:`replace` on each.
+    """Replaces the ids and client IP addresses in a bundle's files with pseudonyms.
+
+    First call :meth:`learn` for every file to collect the ids. Then call :meth:`replace` for every
+    file to rewrite its content.
 
     Addresses and names that occur in ``topology`` belong to the cluster and are not replaced.
     """
@@ -116,7 +121,11 @@ class Pseudonyms:
         self._labels = cache(self.text)
 
     def learn(self, name: str, data: bytes) -> None:
-        """Note the ids in an uncompressed file. Raises ValueError for a damaged profile."""
+        """Collect the user, channel and device ids in a file, so that they can be replaced later.
+
+        ``data`` is the uncompressed content of the file. Raises ValueError if the file is a damaged
+        pprof profile.
+        """
         if name.endswith(".pb.gz"):
             self._profile(data)
         elif execution_trace.HEADER.match(data):
@@ -131,7 +140,11 @@ class Pseudonyms:
                 self._named(block)
 
     def replace(self, name: str, data: bytes) -> bytes:
-        """Return an uncompressed file with pseudonyms. Raises ValueError for a damaged profile."""
+        """Return a file's content with its ids and client IP addresses replaced by pseudonyms.
+
+        Both the input and the result are uncompressed. Raises ValueError if the file is a damaged
+        pprof profile.
+        """
         if name.endswith(".pb.gz"):
             return self._profile(data)
         if execution_trace.HEADER.match(data):
@@ -153,7 +166,7 @@ class Pseudonyms:
         return bytes(profile.SerializeToString())
 
     def text(self, text: str) -> str:
-        """Return a text with pseudonyms."""
+        """Replace the ids and client IP addresses in a text with pseudonyms."""
         text = _ADDRESS.sub(self._address, self._compounds(self._named(text)))
         words = set(_WORD.findall("\n".join(set(text.split())))) - self._own
         replacements = {word: new for word in words if (new := self._word(word)) != word}

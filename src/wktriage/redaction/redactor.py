@@ -1,6 +1,7 @@
-"""Redacts parsed values: rows, labels and documents of evidence, and configuration.
+"""Redacts secrets in text, JSON documents, metric labels and configuration settings.
 
-Each value is searched on its own, so that it can't hide or damage its neighbours.
+Each value in a document is searched separately, so that redacting one value cannot damage the
+surrounding values.
 """
 
 from __future__ import annotations
@@ -63,15 +64,21 @@ def _encodings(secret: str) -> dict[str, str]:
 
 
 class Redactor:
-    """Removes secrets from a bundle; a secret found in one file is removed from all."""
+    """Replaces the secrets in evidence with a placeholder.
+
+    A redactor remembers the secrets that it finds in configuration files, and also removes them
+    from the files that it processes later.
+    """
 
     def __init__(
         self, secrets: Iterable[str] = (), key: bytes = b"", *, prose: bool = True
     ) -> None:
-        """Create a redactor for the known ``secrets``.
+        """Create a redactor.
 
-        ``key`` is the HMAC key for redacted settings. If it is empty, they get no hash. With
-        ``prose``, all unknown words are redacted in a sentence that mentions a secret.
+        Args:
+            secrets: Values that are already known to be secret.
+            key: The HMAC key for hashing redacted settings. An empty key turns hashing off.
+            prose: Whether to also redact unrecognized words in sentences that mention a secret.
         """
         self._prose, self._cached_bytes = prose, 0
         self.counts: Counter[str] = Counter()
@@ -86,7 +93,7 @@ class Redactor:
         self._add_secrets(INPUT_SECRETS.get())
 
     def learn_environment(self) -> None:
-        """Remember the secrets in the WK_ variables of this process."""
+        """Register the secrets in the ``WK_*`` environment variables for redaction."""
         for name, value in os.environ.items():
             if name.startswith("WK_") and vocabulary.is_secret_setting(name, value):
                 self.learn(value, named=True)
@@ -94,10 +101,13 @@ class Redactor:
                     self._add_secrets([value.strip()])
 
     def learn(self, value: str, *, named: bool) -> None:
-        """Remember a value from the configuration, to hide it in all files.
+        """Register a configuration value as a secret, so that it is redacted in all files.
 
-        Simple words are not remembered: hiding the password ``wukongim`` in all metric names would
-        destroy the evidence and reveal the password.
+        Pass ``named=True`` if the name of the setting indicates a secret. Otherwise, only the long,
+        random-looking parts of the value are registered.
+
+        Simple words are never registered. For example, redacting the password "wukongim" everywhere
+        would destroy the metric names and make the password easy to guess.
         """
         for word in map(str.strip, value.splitlines() if named else re.split("[\n/?&=]", value)):
             odd = len(word) >= 6 and not word.isalpha() and not vocabulary.is_plain("", word)
@@ -115,7 +125,11 @@ class Redactor:
             self._heads += [head.encode("utf-8", "replace") for head in _encodings(secret)]
 
     def text(self, text: str, name: str = "") -> str:
-        """Redact a text, which is the value of ``name``. A long text is truncated."""
+        """Replace each secret in a text with "REDACTED".
+
+        ``name`` is the name of the field that contains the text, if any. Text that is longer than
+        ``TEXT_CAP`` characters is truncated.
+        """
         if len(text) > TEXT_CAP:
             self.counts["left-out"] += 1
             text = f"{text[:TEXT_CAP]} ...[cut]{text[len(text.rstrip()) :]}"
@@ -137,15 +151,22 @@ class Redactor:
         return "".join([*pieces, text[done:]])
 
     def suspects(self, data: bytes) -> bool:
-        """Return whether text may contain a secret: a fast test for the common case."""
+        """Quickly determine whether the data might contain a secret and needs a full search."""
         return self.suspects_known(data) or detection.suspicious(data)
 
     def suspects_known(self, data: bytes) -> bool:
-        """Return whether text contains the start of a known secret, in any of its encodings."""
+        """Return whether the data contains the beginning of a known secret.
+
+        Encoded forms of the secret, such as hex and base64, are also detected.
+        """
         return bool(self._heads) and any(map(data.lower().__contains__, self._heads))
 
     def suspects_numbers(self, data: bytes) -> bool:
-        """Return whether a known secret may reach into a number at the end of a line."""
+        """Return whether the data contains a known secret that could look like a metric value.
+
+        For speed, redaction normally ignores the number at the end of a line. If this method
+        returns True, those numbers must also be searched.
+        """
         heads = (head for head in self._heads if not head.rpartition(b" ")[2].strip(NUMERALS))
         return any(map(data.lower().__contains__, heads))
 
@@ -179,10 +200,14 @@ class Redactor:
         return self.text(message) + tab + self.text(fields)
 
     def document(self, value: Any, name: str = "", *, below: bool = False) -> Any:
-        """Redact a parsed value of evidence.
+        """Return a copy of a parsed JSON value with its secrets redacted.
 
-        ``below`` is true if the value is nested under a key such as "secrets". Environment
-        variables are redacted as configuration.
+        Environment variables in the value are redacted with the stricter rules of :meth:`settings`.
+
+        Args:
+            value: The JSON value.
+            name: The key under which the value is stored, if any.
+            below: Whether the value is nested inside a sensitive key, such as "secrets".
         """
         if isinstance(value, dict):
             below = below or names_secret(name)
@@ -208,9 +233,13 @@ class Redactor:
         return self.text(value, name) if isinstance(value, str) else value
 
     def settings(self, value: Any, path: tuple[str, ...] = ()) -> Any:
-        """Replace each configuration value that is not known to be harmless by a hash.
+        """Return a copy of a parsed configuration with all possible secrets redacted.
 
-        Raises ValueError for more values than a real configuration has.
+        A value is kept only if it is known to be harmless. Other values become "REDACTED", followed
+        by a short hash if the redactor has a key. To redact only part of a configuration, pass the
+        keys that lead to that part as ``path``.
+
+        Raises ValueError if the configuration has more than ``MAX_VALUES`` values.
         """
         self._nodes = 0
         return self._setting(value, path)

@@ -1,4 +1,4 @@
-"""Classifies names and words: which names have secret values, which words are harmless."""
+"""Heuristics that decide whether a field name indicates a secret and whether a word is harmless."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def any_of(words: Iterable[str]) -> str:
 
 
 def one_of(name: str, flags: int = 0) -> re.Pattern[str]:
-    """Combine the regular expressions of a list in ``words.yml``."""
+    """Compile a regular expression that matches any pattern in the named list of ``words.yml``."""
     return re.compile("|".join(WORDS[name]), flags)
 
 
@@ -52,7 +52,7 @@ def _words(name: str) -> tuple[str, ...]:
 
 @lru_cache(maxsize=8192)
 def names_secret(name: str) -> bool:
-    """Return whether a name has a secret value: API_TOKEN_V2, dbPassword, 密码."""
+    """Return whether a field name, such as API_TOKEN_V2 or dbPassword, indicates a secret."""
     words = _words(name)
     if not words or is_about(name) or (words[-1] in SHORT_NAMES and has_word(name, "data")):
         return False
@@ -65,7 +65,10 @@ def names_secret(name: str) -> bool:
 
 
 def is_about(name: str) -> bool:
-    """Return whether a name, such as token_mode, refers to a property of a secret."""
+    """Return whether a field name describes a property of a secret instead of the secret itself.
+
+    For example, the result is True for "token_mode" and False for "token".
+    """
     words = _words(name)
     # The id of a key counts as secret: AWS_ACCESS_KEY_ID.
     last = words[-1] if words else ""
@@ -73,14 +76,18 @@ def is_about(name: str) -> bool:
 
 
 def has_word(name: str, kind: str) -> bool:
-    """Return whether a name contains a word of a list in ``words.yml``."""
+    """Return whether a field name contains any word from a word list.
+
+    ``kind`` is the key of the list in ``words.yml``.
+    """
     return not set(_words(name)).isdisjoint(WORDS[kind])
 
 
 def weak(name: str) -> int:
-    """Return the minimum length of a secret value for an ambiguous name such as "key".
+    """Return the length at which the value of an ambiguous field could be a secret.
 
-    The result is 0 for all other names.
+    A field with a name such as "key" holds a secret only sometimes, so values below this length are
+    considered harmless. Returns 0 if the field name is not ambiguous.
     """
     last = _words(name)[-1:]
     if not last or has_word(name, "data"):
@@ -89,10 +96,10 @@ def weak(name: str) -> int:
 
 
 def is_plain(name: str, value: str) -> bool:
-    """Return whether the format of a value shows that it is not secret, whatever its name.
+    """Return whether a field's value is obviously harmless, such as a boolean or a small number.
 
-    Numbers are not secret, unless they are very long, or have four or more digits and a name such
-    as PIN or password.
+    Numbers are harmless, with two exceptions. The first is a number with more than 20 digits. The
+    second is a number with at least 4 digits in a field such as "pin" or "password".
     """
     bare = value.strip()
     if is_code(name, bare) or (bare.isdigit() and len(bare) > 20):
@@ -102,7 +109,11 @@ def is_plain(name: str, value: str) -> bool:
 
 
 def is_secret_setting(name: str, value: str) -> bool:
-    """Return whether a setting is secret by its name alone, even if it is a number or a path."""
+    """Return whether a setting must be redacted because its name indicates a secret.
+
+    The result is True even if the value looks harmless, such as a number or a path. Empty values
+    are not secret.
+    """
     # The shell keeps its working directory in PWD.
     other = has_word(name, "amounts") or _PUBLIC.search(name) or name in ("PWD", "OLDPWD")
     return names_secret(name) and not other and not _BLANK.fullmatch(value.strip())
@@ -114,19 +125,29 @@ def is_code(name: str, value: str) -> bool:
 
 
 def looks_generated(value: str, length: int = 6) -> bool:
-    """Return whether a word looks made up: letters and digits, but not a path, time or call."""
+    """Return whether a value looks like a generated password or token.
+
+    Such a value mixes letters and digits, and has at least ``length`` characters. Recognized
+    formats, such as paths and timestamps, are excluded.
+    """
     generated = len(value) >= length and _GENERATED.fullmatch(value) and not is_plain("", value)
     return bool(generated) and (length == 6 or not _ORDINARY.fullmatch(value))
 
 
 def stands_out(name: str, word: str) -> bool:
-    """Return whether the word after a name like "token" looks secret, even without a ``=``."""
+    """Return whether a word looks like a secret, given the keyword that precedes it.
+
+    For example, in the text "token x7Kq92mZ", ``name`` is "token" and ``word`` is "x7Kq92mZ".
+    """
     odd = looks_generated(word, weak(name) or 6) and not is_harmless(word)
     return odd or is_code(name, word)
 
 
 def is_secret(name: str, value: str) -> bool:
-    """Return whether a value is secret because of its name; a description ("expired") is not."""
+    """Return whether a field holds a secret, based on both its name and its value.
+
+    For example, ``token=x7Kq92mZ`` holds a secret, but ``token=expired`` only describes a status.
+    """
     if not names_secret(name):
         return looks_generated(value, weak(name) or len(value) + 1)
     # "pass" may also mean a pass over data.
@@ -136,7 +157,10 @@ def is_secret(name: str, value: str) -> bool:
 
 @lru_cache(maxsize=65536)
 def is_random(word: str) -> bool:
-    """Return whether a word is long and random: a mix of lower case, upper case and digits."""
+    """Return whether a word of 14 or more characters looks like random letters and digits.
+
+    The word must contain lowercase letters, uppercase letters and digits.
+    """
     word = _TIME.sub("", word)
     if len(word) < 14 or word.islower() or word.isupper():
         return False
@@ -148,13 +172,16 @@ def is_random(word: str) -> bool:
 
 
 def is_public(name: str) -> bool:
-    """Return whether a random value with this name is public: a checksum, a public key, an id."""
+    """Return whether a field name indicates a public value, such as a checksum or a public key.
+
+    Such values do not need redaction, even though they look random.
+    """
     who = set(_words(name)[-1:]).intersection(WORDS["who"])
     return bool(who or has_word(name, "data") or _PUBLIC.search(name))
 
 
 def is_harmless(text: str) -> bool:
-    """Return whether a text has only known words, files, hosts and addresses."""
+    """Return whether a text consists only of known words, file paths, host names and addresses."""
     return all(
         is_known(_HOST.sub("", word)) or (_PLACE.fullmatch(word) and not looks_generated(word, 16))
         for word in PROSE_WORD.findall(text)
@@ -163,7 +190,10 @@ def is_harmless(text: str) -> bool:
 
 @lru_cache(maxsize=65536)
 def is_known(word: str) -> bool:
-    """Return whether a word consists of known words, numbers and short ids."""
+    """Return whether every part of a string is a recognized word, a number or a short id.
+
+    The string is split at punctuation, so "send_timeout" has the parts "send" and "timeout".
+    """
     return bool(is_plain("", word) or _STEMS.match(word.lower())) or all(
         is_plain("", part)
         or _ID.fullmatch(part)

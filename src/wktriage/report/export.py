@@ -1,4 +1,8 @@
-"""Packs a run into one archive to send: its evidence with pseudonyms, and new reports."""
+"""Exports a run as an archive that can be shared.
+
+By default, ids in the evidence are replaced with pseudonyms. The reports are then regenerated from
+the modified evidence.
+"""
 
 from __future__ import annotations
 
@@ -49,14 +53,21 @@ _KINDS = {
 
 @dataclass(frozen=True)
 class Contents:
-    """The paths in an archive, and those that were left out because they can't be searched."""
+    """A listing of an exported archive.
+
+    ``files`` lists the paths in the archive. ``unsearchable`` lists the files that were omitted
+    because they could not be scanned for private data.
+    """
 
     files: Sequence[str]
     unsearchable: Sequence[str]
 
 
 def described(files: Sequence[str]) -> list[str]:
-    """Return a line for each kind of file in an archive, and for each file of no known kind."""
+    """Summarize the contents of an archive in lines such as "logs (12 files)".
+
+    Files of an unknown type are listed individually.
+    """
     kinds = defaultdict(list)
     for file in files:
         kind = next((kind for kind, paths in _KINDS.items() if re.fullmatch(paths, file)), "")
@@ -66,17 +77,27 @@ def described(files: Sequence[str]) -> list[str]:
 
 
 def name_of(bundle: Bundle) -> str:
-    """Return the name of the archive's top directory, which is safe as a file name."""
+    """Return the name of the top-level directory in a bundle's export archive.
+
+    The name contains only letters, digits and hyphens, so it is also safe to use as a file name.
+    """
     return (re.sub(r"[^A-Za-z0-9]+", "-", bundle.bundle_id)[:100] + "-export").lstrip("-")
 
 
 def write(
     bundle: Bundle, archive: Path, key: bytes | None, *, with_source: bool = False
 ) -> Contents:
-    """Write a .tar.gz, ``with_source`` also with the source lines of the bundle's report.
+    """Export a bundle as a redacted .tar.gz archive, and return a listing of its contents.
 
-    ``key`` makes the pseudonyms; None keeps the ids. Raises UsageError if the bundle differs from
-    its manifest or the copy gets another verdict, and InfraError if it can't be written.
+    Args:
+        bundle: The bundle to export.
+        archive: The path of the archive to create.
+        key: The secret key for turning ids into pseudonyms. Pass None to keep the real ids.
+        with_source: Whether to include the source code excerpts from the bundle's report.
+
+    Raises:
+        UsageError: The bundle does not match its manifest, or redaction would change the verdict.
+        InfraError: The archive cannot be written.
     """
     if bundle.mismatches:
         # The copy's new manifest would hide that.

@@ -25,9 +25,9 @@ _WORD = re.compile(rf"(?<!\S)(\S+{BEFORE_UNIT.pattern}\S+|\S*(?:\.\(|[-/])\S+)")
 
 
 def markdown(value: object) -> str:
-    """Escape a value as one line of Markdown that shows the text as it is.
+    """Convert a value to a single line of escaped Markdown text.
 
-    Nothing in it becomes a link or a mention, not even on GitHub.
+    URLs and @mentions are wrapped in backticks so that GitHub does not turn them into links.
     """
     parts = _ACTIVE.split(worded(value, CAP))
     # Odd parts are the matches of _ACTIVE.
@@ -37,7 +37,7 @@ def markdown(value: object) -> str:
 
 
 def code(value: object) -> str:
-    """Return a value as code in Markdown, on one line."""
+    """Format a value as inline Markdown code."""
     return "`" + clean(value).replace("`", "'") + "`"
 
 
@@ -51,10 +51,10 @@ def clock(moment: object, length: int = 8) -> str:
 
 
 def words(text: str) -> Markup:
-    """Escape a text for HTML, and avoid line breaks inside names, paths, ids and amounts.
+    """Escape text for HTML, and add markup that prevents awkward line breaks.
 
-    Such a word is broken only if it is longer than the line. Only markup is added, so copying and
-    searching the text still work.
+    Function names, paths, ids and amounts such as "250 ms" stay on one line if they fit. No
+    characters are added to the visible text, so users can still copy it and search it.
     """
     # Odd parts are the matches.
     return Markup().join(_word(part) if n % 2 else part for n, part in enumerate(_WORD.split(text)))
@@ -75,7 +75,11 @@ def _unbroken(value: object) -> object:
 
 @cache
 def templates(kind: str) -> Environment:
-    """Return the environment for ``html`` or ``md`` templates. In ``md``, use the filter ``md``."""
+    """Return the Jinja environment for HTML or Markdown templates.
+
+    ``kind`` is "html" or "md". HTML templates escape values automatically. Markdown templates must
+    escape each value with the ``md`` filter.
+    """
     environment = Environment(
         loader=PackageLoader("wktriage.report"),
         undefined=StrictUndefined,
@@ -95,7 +99,11 @@ def templates(kind: str) -> Environment:
 
 
 def assets(*names: str) -> tuple[Markup, str]:
-    """Return joined scripts or styles, and their hash for the Content-Security-Policy."""
+    """Concatenate the named JavaScript or CSS files so that a report can embed them.
+
+    Returns the combined text and its SHA-256 hash in base64. The report needs the hash for its
+    Content-Security-Policy.
+    """
     folder = resources.files("wktriage.report").joinpath("assets")
     text = "\n".join(folder.joinpath(name).read_text("utf-8") for name in names)
     digest = base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()

@@ -1,7 +1,9 @@
-"""Looks up a verdict's lines of code in a WuKongIM checkout, and who last changed them.
+"""Reads the source lines that a verdict refers to from a WuKongIM checkout.
 
-File names and the revision come from evidence. So a name only selects one of the Go files that git
-lists for a commit, and the revision must be a full hash.
+The module also finds the commit that last changed each line.
+
+File names and the recorded revision come from untrusted evidence. A file is therefore read only if
+git lists it as one of the checkout's Go files. The recorded revision must be a full commit hash.
 """
 
 from __future__ import annotations
@@ -109,9 +111,9 @@ class Lookup:
 
 @dataclass(frozen=True)
 class Edit:
-    """A statement about whether a function whose cost changed was edited since the reference run.
+    """A note that says whether a code edit can explain a change in a function's cost.
 
-    ``link`` is the GitHub URL of the commit that made the edit, if the URL is known.
+    ``link`` is the GitHub URL of the commit that made the edit. It is empty if the URL is unknown.
     """
 
     text: str
@@ -120,7 +122,7 @@ class Edit:
 
 @dataclass(frozen=True)
 class SourceCode:
-    """The source code of the first call sites in a verdict.
+    """The source code excerpts that a report shows for a verdict's top code locations.
 
     ``note`` says which revision was read, or why the code could not be read.
     """
@@ -130,7 +132,11 @@ class SourceCode:
     edits: Sequence[Edit] = ()
 
     def rows(self, verdict: Verdict) -> list[tuple[str, str]]:
-        """Return labels and texts about the diff and the cause, for terminal and summary."""
+        """Return (label, text) rows about the source code for the terminal and summary.md.
+
+        The rows describe relevant edits since the reference run. If the verdict blames a line of
+        code, the rows also show that code and the commit that last changed it.
+        """
         rows = [(DIFF, f"{edit.text} {edit.link}".strip()) for edit in self.edits]
         if not any(site["is_cause"] for site in verdict["code_locations"][:1]):
             return rows
@@ -150,9 +156,13 @@ NO_SOURCE = SourceCode()
 def read(
     bundle: Bundle, verdict: Verdict, checkout: Path | None, revision: str | None = None
 ) -> SourceCode:
-    """Look up the first call sites at the revision that ran, or at the commit ``revision``.
+    """Read the source code of a verdict's top code locations from a git checkout.
 
-    Never raises: a report is worth having without its source, and the note says what went wrong.
+    ``revision`` selects the commit to read, and defaults to the commit that the run used. If
+    ``checkout`` is None, the result is empty.
+
+    A failure to read the checkout does not raise an exception, because a report is still useful
+    without source code. The result's ``note`` field describes the failure instead.
     """
     sites = [
         WantedLine(
@@ -171,7 +181,14 @@ def look_up(
     revision: str | None = None,
     changes: Changes | None = None,
 ) -> SourceCode:
-    """Like :func:`read`, for any call sites."""
+    """Read the source code around each location in ``sites`` from a git checkout.
+
+    ``revision`` selects the commit to read, and defaults to the commit that the run used. If
+    ``changes`` is given, the result also describes code edits that could explain those cost
+    changes.
+
+    If the checkout cannot be read, the result's ``note`` field gives the reason.
+    """
     if not sites:
         return NO_SOURCE
     try:
@@ -190,13 +207,20 @@ def look_up(
 
 
 def save(directory: Path, bundle: Bundle, verdict: Verdict, source: SourceCode) -> None:
-    """Keep the lines for reports that are written again without a checkout. Raises TriageError."""
+    """Save source code excerpts so that the reports can be regenerated without a checkout.
+
+    Raises TriageError if the file cannot be written.
+    """
     data = msgspec.json.encode({_identity(bundle, verdict): source})
     private_files.write(directory / SOURCE, data, synced=False)
 
 
 def load(directory: Path, bundle: Bundle, verdict: Verdict) -> SourceCode:
-    """Return the saved lines, unless they are damaged or belong to another run or call sites."""
+    """Load the source code excerpts that :func:`save` stored in ``directory``.
+
+    Returns ``NO_SOURCE`` if the file is missing or damaged. The same applies if the excerpts were
+    saved for a different run or for different code locations.
+    """
     with suppress(OSError, ValueError, KeyError, RecursionError, msgspec.MsgspecError):
         data = private_files.read(directory / SOURCE, _SAVED_CAP) or b""
         return msgspec.json.decode(data, type=dict[str, SourceCode])[_identity(bundle, verdict)]
@@ -279,7 +303,7 @@ def _uncommitted(bundle: Bundle) -> dict[str, object]:
 
 @dataclass(frozen=True)
 class _Tree:
-    """The Go files of a commit, with the changes that the run had on top of it."""
+    """The Go files that a run used, which consist of a commit and any uncommitted changes."""
 
     checkout: Path
     commit: str
@@ -308,7 +332,11 @@ class _Tree:
         return Lookup(None, why, origins)
 
     def origins(self, site: WantedLine) -> list[Excerpt]:
-        """Return the lines whose literal text makes up most of a logged error."""
+        """Find the source lines that probably created a logged error.
+
+        The error text is matched against the string literals in ``errors.New`` and ``Errorf``
+        calls. Only the best matches are returned.
+        """
         if not site.error:
             return []
         fits = [(_fit(text, site.error), file, line) for file, line, text in self._errors]
@@ -321,11 +349,11 @@ class _Tree:
 
     @property
     def is_known(self) -> bool:
-        """Whether the checkout still has all the uncommitted changes that ran."""
+        """Whether the checkout still contains the uncommitted changes that the run used."""
         return all(self._working_copy(file) for file in self._files if file in self.uncommitted)
 
     def changed_files(self, before: _Tree) -> set[str]:
-        """Return the Go files that differ from another tree, without tests."""
+        """Return the Go files that differ between the two trees. Test files are ignored."""
         options = "--name-only", "-z", "--no-renames", "--relative"
         files = self._git("diff", *options, before.commit, self.commit).split("\0")
         return {
@@ -365,7 +393,7 @@ class _Tree:
         return next(reversed(edits), None)
 
     def link(self, commit: git.Commit) -> str:
-        """Return the page of a commit that was pushed to GitHub; "" for any other."""
+        """Return the GitHub URL of a commit, or an empty string if it was not pushed to GitHub."""
         remote = _GITHUB.search(self._git("remote", "get-url", "origin").strip())
         pushed = remote and self._git("branch", "--remotes", "--contains", commit.hash, "origin/*")
         return f"https://github.com/{remote[1]}/commit/{commit.hash}" if remote and pushed else ""

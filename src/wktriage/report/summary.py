@@ -1,4 +1,8 @@
-"""Renders summary.md: a short answer, then the fields that WuKongIM's triage skill asks for."""
+"""Renders summary.md, the Markdown report of a run.
+
+The report starts with a short answer. The remaining fields follow the format of WuKongIM's own
+triage instructions.
+"""
 
 from __future__ import annotations
 
@@ -20,16 +24,17 @@ from wktriage.verdict import queries
 
 
 def location(citation: Cited) -> str:
-    """Return a citation as short text: file, line and series."""
+    """Format a citation as ``file:line``, followed by the metric series if one is cited."""
     line = "" if citation["line"] is None else f":{citation['line']}"
     series = f" {citation['series']}" if citation["series"] else ""
     return f"{citation['file']}{line}{series}"
 
 
 def reason_line(verdict: Verdict) -> str:
-    """Return the reasons with their first citations, and the start time.
+    """Return one line of text that gives the reasons for a verdict and when the problem began.
 
-    Reasons that don't fit are only counted, so that no citation is cut off.
+    Each reason includes up to three citations. If the line would be too long, the last reasons are
+    replaced by a count, such as "2 more in verdict.json".
     """
     since, not_before = verdict["since"], verdict["since_not_before"]
     bound = f", not before {not_before}" if not_before and not_before != since else ""
@@ -53,10 +58,19 @@ def render(
     template: Path | None = None,
     source: SourceCode = NO_SOURCE,
 ) -> str:
-    """Return summary.md for a verdict. Text from evidence is never evaluated as a template.
+    """Render the text of summary.md for a verdict.
 
-    ``cases`` are :class:`wktriage.report.CaseLink`, ``left`` is the manifest's ``left_on_hosts``.
-    ``template`` is the user's own; UsageError is raised if it can't be read or rendered.
+    Text from the evidence is never evaluated as a template.
+
+    Args:
+        verdict: The verdict to summarize.
+        cases: The :class:`wktriage.report.CaseLink` objects to show as links.
+        left: The manifest's ``left_on_hosts`` list, which records evidence not yet fetched.
+        template: The path of a custom Jinja template to use instead of the built-in template.
+        source: The source code excerpts to show.
+
+    Raises:
+        UsageError: The custom template cannot be read or rendered.
     """
     templates = rendering.templates("md")
     values = {

@@ -39,15 +39,17 @@ _ARCHIVE_SUFFIXES = (".tar.gz", ".tgz")
 
 
 class Code(Declared, frozen=True):
-    """A git ref to build and run, or a release.
+    """The WuKongIM code for a run, which is either a git ref to build or a prebuilt release.
 
-    ``commit`` is the full hash of ``ref``. ``image`` is the name of the built image, and identifies
-    the build even if it only makes binaries. ``directory`` is where the build puts binaries.
-    ``counters`` asks for Go's coverage counters.
-
-    For a release, ``command`` and ``repository`` are empty, ``source`` is the base download URL and
-    ``commit`` is the version. For a local release archive, both ``source`` and ``commit`` are the
-    archive's path.
+    Attributes:
+        ref: The name of the git ref or the release.
+        commit: The full commit hash. For a release, this is the version or the archive's path.
+        command: The build command. It is empty for a release.
+        repository: The path of the git repository. It is empty for a release.
+        image: The image name, which also serves as the id of a build that only makes binaries.
+        directory: The directory for the binaries.
+        counters: Whether to build with Go's coverage counters.
+        source: A release's base download URL or archive path. It is empty for a git ref.
     """
 
     ref: str
@@ -61,45 +63,50 @@ class Code(Declared, frozen=True):
 
     @property
     def is_release(self) -> bool:
-        """Whether the programs come from an archive, so that nothing is built."""
+        """Whether this is a prebuilt release rather than a git ref that must be built."""
         return bool(self.source)
 
     @property
     def is_local_archive(self) -> bool:
-        """Whether the user has supplied the release's archive."""
+        """Whether the release comes from a local archive file rather than a download."""
         return self.source == self.commit
 
     @property
     def name(self) -> str:
-        """The ref and its short commit hash, for messages."""
+        """A display name, such as ``main (233b739d01ab)`` or ``3.0.0-beta.25``."""
         if self.is_release or self.commit.startswith(self.ref):
             return short(self.commit)
         return f"{self.ref} ({short(self.commit)})"
 
     def inputs(self) -> dict[str, str]:
-        """Return the fingerprint inputs that depend on the code."""
+        """Return the image name, revision and diff hash to record in a run's fingerprint."""
         return inputs_of(self.commit, self.image)
 
 
 def short(commit: str) -> str:
-    """Return the short form of a commit hash, a release's version, or an archive's file name."""
+    """Shorten a revision for display.
+
+    A commit hash is cut to 12 characters, and an archive path is reduced to its file name. A
+    version number is returned unchanged.
+    """
     return Path(commit).name if is_release(commit) else commit[:12]
 
 
 def is_release(revision: str, *, can_build: bool = True) -> bool:
-    """Return whether a revision is a version number or an archive, as opposed to a git ref.
+    """Return whether a revision names a prebuilt release rather than a git ref.
 
-    A tag such as ``v3.0.0`` is built if there is a build command, and downloaded otherwise.
+    Version numbers and archive paths are releases. A name such as ``v3.0.0`` is ambiguous. It
+    counts as a git tag if ``can_build`` is true, and as a release otherwise.
     """
     version = revision if can_build else revision.removeprefix("v")
     return bool(_VERSION.fullmatch(version)) or revision.endswith(_ARCHIVE_SUFFIXES)
 
 
 def named_release(values: Mapping[str, Any]) -> str | None:
-    """Return the release version or archive path that the extra vars select, or None.
+    """Return the release that the extra vars select, as a version number or an archive path.
 
-    If ``code`` is set, ``wukongim_release`` is ignored. The result is None if ``code`` is a git
-    ref.
+    The extra var ``code`` takes precedence over ``wukongim_release``. Returns None if ``code``
+    names a git ref, or if neither variable is set.
     """
     if revision := str(values.get(CODE) or ""):
         return revision if is_release(revision, can_build=bool(values.get(COMMAND))) else None
@@ -192,12 +199,15 @@ def digest(command: str) -> str:
 
 
 def inputs_of(commit: str, image: str) -> dict[str, str]:
-    """Return the fingerprint inputs of a build."""
+    """Return the fingerprint fields that identify a build of a commit with no local changes."""
     return {"image": image, "git_revision": commit, "git_diff_sha256": CLEAN_DIFF}
 
 
 def built(inputs: Mapping[str, Any]) -> str | None:
-    """Return the commit or release version of a run with these fingerprint inputs, or None."""
+    """Return the commit hash or release version that a run used, given its recorded inputs.
+
+    Returns None unless wktriage built that commit or downloaded that release itself.
+    """
     if _RELEASE_IMAGE.fullmatch(str(inputs.get("image"))):
         # Accept only a version. With an archive path, an untrusted bundle could choose which
         # program runs on this machine.
@@ -208,7 +218,11 @@ def built(inputs: Mapping[str, Any]) -> str | None:
 
 
 def build_of(inputs: Mapping[str, Any]) -> str | None:
-    """Return the build's folder in DIRECTORY for a run with these fingerprint inputs, or None."""
+    """Return the name of the directory under ``.builds`` that holds a run's binaries.
+
+    ``inputs`` comes from the run's fingerprint. Returns None if the run used neither a release nor
+    a git ref that wktriage built.
+    """
     if release := _RELEASE_IMAGE.fullmatch(str(inputs.get("image"))):
         return release[0].replace(":", "-")
     match = _IMAGE.match(str(inputs.get("image")))
@@ -216,9 +230,10 @@ def build_of(inputs: Mapping[str, Any]) -> str | None:
 
 
 def turned(inputs: Mapping[str, Any], commit: str) -> dict[str, str]:
-    """Return the fingerprint inputs for a build of ``commit``.
+    """Return the image name, revision and diff hash that a run would have with another commit.
 
-    The build is assumed to use the same build command as the run that ``inputs`` describes.
+    ``inputs`` comes from the fingerprint of the original run. The new commit is assumed to be built
+    with the same build command.
     """
     match = _IMAGE.match(str(inputs.get("image")))
     mark = match["command"] if match else "0" * 8

@@ -31,14 +31,19 @@ _PERSON_SHARE = 8
 class Dimension:
     """A quantity that can grow in a cluster, such as the number of users or channels.
 
-    ``items`` is its display name, ``sizes`` are the default sizes and ``least`` is the minimum
-    size. ``load(size, largest)`` returns the extra vars for one run. ``varied`` lists the
-    fingerprint inputs that change with the size.
-
-    ``steady`` and ``heap`` are the expected growth exponents of recurring work and of live memory
-    (0 is constant, 1 is linear). If ``idle_calls`` is true, an item without messages should cause
-    no work. ``events`` is the number of times that a code block may run per item during the extra
-    time of the long window.
+    Attributes:
+        items: The display name of the counted items, such as "users".
+        sizes: The default sizes to run.
+        least: The minimum size.
+        load: A function that takes a run's size and the largest planned size, and returns the run's
+            extra vars.
+        varied: The names of the run inputs that change with the size.
+        steady: The expected growth exponent of recurring work (0 is constant, 1 is linear).
+        heap: The expected growth exponent of live memory.
+        idle_calls: Whether an item that gets no messages is expected to cause no work.
+        events: How many more times per item a code block is allowed to execute in a long run than
+            in a short run.
+        coming_and_going: The display text for creating and removing items.
     """
 
     items: str
@@ -123,7 +128,14 @@ DIMENSIONS: Mapping[str, Dimension] = {
 
 
 def run_of(along: str, size: int, largest: int, *, short: bool = False) -> dict[str, Any]:
-    """Return the extra vars for a run at ``size``. ``largest`` is the largest size in the fit."""
+    """Return the Ansible extra vars for one run of the ``scale`` command.
+
+    Args:
+        along: The quantity that is increased, such as "users".
+        size: The value of that quantity in this run.
+        largest: The largest size among the planned runs.
+        short: Whether to use the short measurement window.
+    """
     values = {"scenario": "custom", "mode": "clean", "counters": True, "warmup": "2s"}
     values |= {"duration": SHORT_WINDOW_SECONDS if short else WINDOW_SECONDS}
     values |= DIMENSIONS[along].load(size, largest)

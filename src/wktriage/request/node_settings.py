@@ -44,12 +44,19 @@ def is_known(name: str, value: object) -> bool:
 
 
 def for_run(recorded: object, wanted: object, given: object) -> dict[str, Any]:
-    """Return ``node_env`` for a run that repeats or varies the run of a bundle.
+    """Return the environment variables for the nodes when an earlier run is repeated.
 
-    ``recorded`` contains the bundle's settings, and ``wanted`` contains them after the experiment's
-    change. ``given`` is the user's ``node_env``, which must have a value or UNSET for each unknown
-    recorded setting. Raises UsageError if such a value is missing, or if ``given`` would change any
-    other setting.
+    A bundle can come from an untrusted source, so unknown settings are not copied from it. The user
+    must supply a value for each unknown setting, or "unset" to drop the setting.
+
+    Args:
+        recorded: The settings of the earlier run.
+        wanted: The same settings with the experiment's change applied.
+        given: The settings that the user passed in ``node_env``.
+
+    Raises:
+        UsageError: The user gave no value for an unknown setting, or tried to change any other
+            setting.
     """
     if not isinstance(given := given or {}, Mapping):
         example = commands.options(node_env={"WK_LOG_LEVEL": "debug"})
@@ -69,7 +76,11 @@ def for_run(recorded: object, wanted: object, given: object) -> dict[str, Any]:
 
 
 def require_trusted(settings: Mapping[str, Any], given: object) -> None:
-    """Raise UsageError for a setting that is neither known nor in the user's own ``node_env``."""
+    """Raise UsageError if any of the node settings is untrusted.
+
+    A setting is trusted if :func:`is_known` accepts it, or if the user passed the same value
+    explicitly. ``given`` contains the settings that the user passed.
+    """
     own = given if isinstance(given, Mapping) else {}
     unknown = {n: v for n, v in settings.items() if not is_known(n, v) and own.get(n) != v}
     if unknown:

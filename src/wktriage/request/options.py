@@ -1,4 +1,4 @@
-"""Parses extra vars into the options of a command and the variables for the runs that it starts."""
+"""Parses Ansible extra vars, and separates a command's own options from those of its runs."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ _TYPES = {"int": "a whole number", "float": "a number", "bool": "true or false"}
 
 
 def described(text: str) -> msgspec.Meta:
-    """Annotate an option with its text in ``--help``."""
+    """Return a type annotation that sets the ``--help`` text of an option."""
     return msgspec.Meta(description=text)
 
 
@@ -68,12 +68,15 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
 
     @classmethod
     def run_names(cls) -> list[str]:
-        """Return the variables of a run that the user may set."""
+        """Return the names of the extra vars that the user can pass to this command's runs."""
         return [name for name in KNOWN if name not in cls.FIXED]
 
     @classmethod
     def read(cls, extra_vars: Mapping[str, Any]) -> Self:
-        """Return the options. Raises UsageError for an unknown name or an invalid value."""
+        """Parse Ansible extra vars into an options object.
+
+        Raises UsageError if a name is unknown or a value is invalid.
+        """
         # Ansible passes its own subclasses of str and int: convert them to plain values.
         plain = json.loads(json.dumps({k: v for k, v in extra_vars.items() if v not in (None, "")}))
         own = cls.names()
@@ -91,7 +94,7 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
         return options
 
     def refuse(self, fixed: Collection[str]) -> None:
-        """Raise UsageError if the user has set one of these variables of a run."""
+        """Raise UsageError if the user set any of the extra vars that are listed in ``fixed``."""
         if name := next((name for name in self.run if name in fixed), None):
             raise UsageError(
                 f"this command chooses {name} itself or takes it from the original run, so leave "
@@ -100,12 +103,15 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
 
     @property
     def stack(self) -> dict[str, Any]:
-        """The extra vars for the stack, which all runs share."""
+        """The extra vars that are the same for all runs, such as paths and the build command."""
         return {name: value for name, value in self.run.items() if name not in LOAD}
 
     @property
     def duration(self) -> int | None:
-        """The window that the user asked for, in seconds. Raises UsageError if it is invalid."""
+        """The ``--duration`` option in seconds, or None if the option is not set.
+
+        Raises UsageError unless the value is a whole number of at least 5.
+        """
         given = self.run.get("duration")
         if given is not None and not (str(given).isdecimal() and int(given) >= 5):
             raise UsageError(

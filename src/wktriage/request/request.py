@@ -1,7 +1,7 @@
-"""Checks the user's options before anything starts.
+"""Validates the user's options before a run starts.
 
-Ansible's extra vars arrive as strings (``-e duration=30``) or as JSON values; both are accepted.
-An invalid option raises a UsageError that says what to do.
+The options are Ansible extra vars. A value can be a string, as in ``-e duration=30``, or a JSON
+value. An invalid option raises a UsageError that explains how to correct it.
 """
 
 from __future__ import annotations
@@ -227,32 +227,41 @@ class Request(Declared, frozen=True):
 
     @property
     def release(self) -> Code | None:
-        """The release that runs; None if the code is built, or was given as binaries."""
+        """The WuKongIM release to run, or None if the run does not use a release."""
         return self.code if self.code and self.code.is_release else None
 
     @property
     def memprofilerate(self) -> int:
-        """The heap sampling interval in bytes, from ``node_env`` or else MEMPROFILERATE."""
+        """The sampling interval of Go's heap profiler, in bytes.
+
+        The default is ``MEMPROFILERATE``. The user can override it with GODEBUG in ``node_env``.
+        """
         given = _MEMPROFILERATE.findall(self.node_env.get("GODEBUG", ""))
         return int(given[-1]) if given else MEMPROFILERATE
 
     def godebug(self, otherwise: str = "") -> str:
-        """Return the GODEBUG value for the nodes, with ``memprofilerate`` appended.
+        """Return the value of the GODEBUG environment variable for the nodes.
 
-        ``otherwise`` is used if ``node_env`` does not set GODEBUG. If a setting appears twice, Go
-        uses the last value.
+        The value starts with the user's GODEBUG setting. If the user set none, it starts with the
+        ``otherwise`` argument. The ``memprofilerate`` setting is always appended.
         """
         given = self.node_env.get("GODEBUG", otherwise)
         return f"{given},memprofilerate={self.memprofilerate}".lstrip(",")
 
 
 def from_dict(raw: Mapping[str, Any]) -> Request:
-    """Restore a Request from ``as_dict``. Raises UsageError with the name of an invalid key."""
+    """Create a Request from the output of ``Request.as_dict``.
+
+    Raises UsageError if a field is invalid.
+    """
     return convert(plain(raw), Request, "wk_request")
 
 
 def plain(value: Any) -> Any:
-    """Convert Ansible's containers, which evaluate templates on access, into plain ones."""
+    """Recursively convert Ansible's lazy containers to ordinary dicts and lists.
+
+    Any templates in the containers are evaluated during the conversion.
+    """
     if isinstance(value, Mapping):
         return {str(key): plain(value[key]) for key in value}
     if isinstance(value, list | tuple):
@@ -261,7 +270,10 @@ def plain(value: Any) -> Any:
 
 
 def new_bundle_id(scenario: str) -> str:
-    """Return ``<UTC time>-<scenario>-<4 hex>``."""
+    """Return a unique id for a new run, such as ``20261229T085251Z-custom-c506``.
+
+    The id consists of the UTC time, the scenario name and four random hex digits.
+    """
     return f"{datetime.now(UTC):%Y%m%dT%H%M%SZ}-{scenario}-{secrets.token_hex(2)}"
 
 
@@ -274,13 +286,17 @@ def check_names(names: Iterable[str], known: Collection[str] = KNOWN) -> None:
 
 @dataclass(frozen=True)
 class StackHost:
-    """A host of the stack, as described in the inventory.
+    """An inventory host that runs WuKongIM nodes or the load generator.
 
-    Other hosts reach this host at ``address``. ``settings`` contains the inventory variables that
-    ``HOST_SETTINGS`` lists. ``home`` is the user's home directory on the host, if known.
-
-    ``local`` is true if the host is the controller. ``in_play`` is false if ``--limit`` excludes
-    the host. ``down`` is true if the host did not answer.
+    Attributes:
+        name: The host's name in the inventory.
+        address: The address at which other hosts reach this host.
+        local: Whether this host is the machine that runs Ansible.
+        groups: The inventory groups that the host belongs to.
+        settings: The host's values for the inventory variables in ``HOST_SETTINGS``.
+        home: The user's home directory on the host, or "" if it is unknown.
+        in_play: False if ``--limit`` excludes the host.
+        down: Whether the host failed to answer.
     """
 
     name: str
@@ -305,15 +321,18 @@ HOST_SETTINGS = (
 
 @dataclass(frozen=True)
 class RequestBuilder:
-    """The user's options and the inventory, from which a driver makes a Request.
+    """Validates the user's options and converts them to the fields of a ``Request``.
 
-    ``values`` contains the non-empty extra vars, and ``hosts`` lists the stack's hosts in inventory
-    order. Default paths are relative to ``root``. ``benchmark_host`` permits deleting the cluster's
-    data. ``needs_stack`` is false for a teardown, which needs no checkout or data. If
-    ``only_check`` is true, nothing will run, so ``wk_benchmark_host`` and binaries are not
-    required.
+    Every method raises UsageError if the option that it reads is invalid.
 
-    Every method raises UsageError for an invalid value.
+    Attributes:
+        values: The Ansible extra vars that are not empty.
+        root: The directory that default paths are relative to.
+        benchmark_host: Whether the cluster's data may be deleted.
+        needs_stack: False if no code or data is needed, for example during a teardown.
+        hosts: The hosts of the stack, in inventory order.
+        only_check: True if the options are only validated and nothing will run. Binaries and
+            ``wk_benchmark_host`` are then not required.
     """
 
     values: Mapping[str, Any]
@@ -324,7 +343,7 @@ class RequestBuilder:
     only_check: bool = False
 
     def choice(self, name: str, allowed: tuple[str, ...], default: str) -> str:
-        """Return an option that must be one of ``allowed``."""
+        """Return the value of the named option. Raises UsageError if it is not in ``allowed``."""
         value = str(self.values.get(name, default))
         if value not in allowed:
             raise UsageError(
@@ -333,22 +352,32 @@ class RequestBuilder:
         return value
 
     def integer(self, name: str, default: int, low: int, high: int) -> int:
-        """Return a whole number from ``low`` to ``high``."""
+        """Return the named option as an integer.
+
+        Raises UsageError unless the value is between ``low`` and ``high``, inclusive.
+        """
         return whole_number(name, self.values.get(name, default), low, high)
 
     def boolean(self, name: str) -> bool:
-        """Return a flag; it is false by default."""
+        """Return the named option as a boolean. An unset option is False."""
         text = str(self.values.get(name, False)).lower()
         if text not in {"true", "yes", "1", "false", "no", "0"}:
             raise UsageError(f"{name}={text} is invalid. It must be true or false.")
         return text in {"true", "yes", "1"}
 
     def path(self, name: str, default: Path) -> Path:
-        """Return a path, relative to the current directory. Symbolic links are not resolved."""
+        """Return the named option as an absolute path.
+
+        A relative path starts at the current directory. Symbolic links are not resolved.
+        """
         return Path.cwd() / Path(str(self.values.get(name, default))).expanduser()
 
     def host_path(self, name: str, default: str | Path) -> str:
-        """Return a path on the stack's hosts, where ``~`` is the home of the user there."""
+        """Return the named option as an absolute path on the cluster's hosts.
+
+        A leading ``~`` expands to the user's home directory on those hosts. Raises UsageError if
+        that directory differs between the hosts.
+        """
         value = str(self.values.get(name, default))
         homes = {host.home for host in self.hosts if host.home}
         if value.partition("/")[0] != "~" or not homes:
@@ -361,7 +390,7 @@ class RequestBuilder:
         return homes.pop() + value[1:]
 
     def connect_rate(self) -> int | None:
-        """Return how many users connect per second, None for the simulator's default."""
+        """Return how many users connect per second, or None to use the simulator's default."""
         if self.values.get("connect_rate") == SIMULATOR_RATE:
             return None
         return self.integer("connect_rate", DEFAULT_CONNECT_RATE, 1, 100_000)
@@ -425,7 +454,7 @@ class RequestBuilder:
         }
 
     def live(self, *, driver: str, project: str, checkout: str | None) -> Request:
-        """Return the request for a live stack, as opposed to a replay."""
+        """Build the ``Request`` for a run on a real cluster, as opposed to a replayed recording."""
         if "incident" in self.values:
             raise UsageError("incident only works with the replay inventory (-i inventory/replay)")
         own = scenario_file.requested(self.values)
@@ -557,7 +586,10 @@ def given(raw: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def whole_number(name: str, value: Any, low: int, high: int) -> int:
-    """Parse the value of an option. Raises UsageError unless it is from ``low`` to ``high``."""
+    """Parse the value of the named option as an integer.
+
+    Raises UsageError unless the value is between ``low`` and ``high``, inclusive.
+    """
     if not low <= (number := _as_int(name, value)) <= high:
         raise UsageError(
             f"{name}={number} is invalid. It must be a whole number from {low} to {high}."

@@ -107,7 +107,11 @@ class ScenarioFile:
 
     @classmethod
     def checked(cls, document: Mapping[str, Any], where: str) -> ScenarioFile:
-        """Return the scenario of a parsed file. Raises UsageError."""
+        """Validate the parsed contents of a scenario file, and return a ``ScenarioFile``.
+
+        Raises UsageError if the contents are invalid. ``where`` is the file name to show in the
+        error message.
+        """
         text = json.dumps(document, sort_keys=True, default=str)
         # wkbench expands variables from the coordinator's environment, which contains the workers'
         # secret token.
@@ -168,10 +172,11 @@ class ScenarioFile:
         return limits
 
     def workload(self, chosen: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the file's load as workload values, with the overrides in ``chosen`` applied.
+        """Convert the scenario file to workload settings, such as ``users`` and ``rate``.
 
-        ``rate`` is the mean rate per channel. Raises UsageError if ``chosen`` changes a value other
-        than ``rate`` or ``warmup``.
+        In the result, ``rate`` is the mean message rate per channel. ``chosen`` contains the user's
+        overrides. Raises UsageError if an override changes a setting other than ``rate`` or
+        ``warmup``.
         """
         traffic, users = self._file.messages.traffic, self._file.online.total_users
         loaded = {each.channel_ref for each in traffic}

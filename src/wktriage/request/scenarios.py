@@ -55,10 +55,10 @@ def names(directory: Path = DIRECTORY) -> list[str]:
 
 
 def load(name: str, directory: Path = DIRECTORY) -> Scenario:
-    """Return a scenario.
+    """Load the named scenario from its YAML file.
 
-    Raises UsageError for an unknown name, with a suggestion, and for an invalid file. Whether the
-    signals in ``success`` exist is not checked here.
+    Raises UsageError if the name is unknown or the file is invalid. The signal names in the success
+    criteria are not validated.
     """
     path = directory / f"{name}.yml"
     known = names(directory)
@@ -75,14 +75,19 @@ def load(name: str, directory: Path = DIRECTORY) -> Scenario:
 
 
 def adjustable(name: str) -> str:
-    """Return ``name`` if that scenario accepts changes to its workload, or else "custom"."""
+    """Return the name of the scenario to use when a scenario's workload must be changed.
+
+    Scenarios that use ``wkbench run`` accept workload changes, so their name is returned unchanged.
+    For all other scenarios, the result is "custom".
+    """
     return name if name in names() and load(name).wkbench else CUSTOM
 
 
 def limited(scenario: Scenario, limits: Mapping[str, float]) -> Scenario:
-    """Return the scenario with the user's limits (by signal) in its success criteria.
+    """Return the scenario with the limits of its success criteria overridden.
 
-    Raises UsageError for a signal that is not one of its criteria.
+    ``limits`` maps signal names to new limits, such as ``{"send_errors": 5}``. Raises UsageError if
+    the scenario has no criterion for one of the signals.
     """
     if not limits:
         return scenario
@@ -112,11 +117,12 @@ def as_run(name: str, limits: Mapping[str, float], workload: Mapping[str, Any]) 
 
 
 def effective_workload(name: str, overrides: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the eight workload values of a run.
+    """Return the workload settings of the named scenario, with the user's overrides applied.
 
-    Only the ``custom`` scenario and scenarios that use ``wkbench run`` accept overrides. ``custom``
-    requires ``users`` and at least one channel. Raises UsageError if the scenario does not accept
-    overrides, or if a value is invalid.
+    Only the ``custom`` scenario and scenarios that use ``wkbench run`` accept overrides. For
+    ``custom``, the overrides must set ``users`` and at least one channel count.
+
+    Raises UsageError if the scenario does not accept overrides, or if a value is invalid.
     """
     scenario = load(name)
     if overrides and name != CUSTOM and not scenario.wkbench:

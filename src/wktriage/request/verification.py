@@ -1,4 +1,4 @@
-"""The options of the verifying client, and of the fault that it may observe."""
+"""Defines the options for fault injection and for the client that verifies every message."""
 
 from __future__ import annotations
 
@@ -37,11 +37,16 @@ READY_SECONDS = 60
 
 
 class ClientOptions(Declared, frozen=True, omit_defaults=True):
-    """What the verifying client does. Each field has the name of its option.
+    """The options for the client that verifies every message, and for an optional fault.
 
-    The fault hits the nodes in ``fault_node`` (ids with commas between them, or "all"). It starts
-    ``fault_at`` seconds into the window and lasts ``fault_seconds``. Clients must recover within
-    ``recovery_limit`` seconds from its start.
+    Attributes:
+        verifying_client: Whether the client runs.
+        membership_changes: Whether the client also changes the members of groups.
+        fault: The fault to inject, such as "crash", or None.
+        fault_node: The affected nodes, as comma-separated ids or "all".
+        fault_at: The number of seconds between the start of the measurement and the fault.
+        fault_seconds: The duration of the fault.
+        recovery_limit: The number of seconds that clients have to recover after the fault starts.
     """
 
     verifying_client: bool
@@ -53,7 +58,11 @@ class ClientOptions(Declared, frozen=True, omit_defaults=True):
     recovery_limit: int = 60
 
     def targets(self, node_ids: Collection[int]) -> list[int]:
-        """Return the ids of the nodes that the fault hits. Raises UsageError for an unknown id."""
+        """Return the ids of the nodes into which the fault is injected.
+
+        ``node_ids`` lists all nodes of the cluster. Raises UsageError if the ``fault_node`` option
+        names any other node.
+        """
         if self.fault in OF_ALL_NODES or self.fault_node == ALL_NODES:
             return sorted(node_ids)
         chosen = [int(each) for each in self.fault_node.split(",") if each] or [max(node_ids)]
@@ -63,7 +72,10 @@ class ClientOptions(Declared, frozen=True, omit_defaults=True):
         return chosen
 
     def longest_window(self, node_count: int) -> int:
-        """Return the seconds after which the window ends even if the controller is gone."""
+        """Return the maximum length of a measurement window with a fault, in seconds.
+
+        Normally, the controller ends the window. This limit applies if the controller dies.
+        """
         steps = node_count if self.fault == "rolling-restart" else 1
         fault = steps * (self.fault_at + (self.fault_seconds or 0) + READY_SECONDS)
         # The additional READY_SECONDS cover the wait for the leaders of the slots.
@@ -75,13 +87,18 @@ FAULT_OPTIONS = OPTIONS[OPTIONS.index("fault") + 1 :]
 
 
 def recorded_options(inputs: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the known verification options from untrusted fingerprint inputs."""
+    """Extract the verifying client's options from the recorded inputs of a run.
+
+    Unknown keys are dropped, because the inputs can come from an untrusted bundle.
+    """
     recorded = inputs.get("verification")
     return {k: v for k, v in recorded.items() if k in OPTIONS} if isinstance(recorded, dict) else {}
 
 
 def node_list(value: object) -> str:
-    """Return the option ``fault_node`` in its normal form. Raises UsageError.
+    """Normalize the ``fault_node`` option to sorted, comma-separated node ids.
+
+    The values "all" and "" are returned unchanged. Raises UsageError for an invalid id.
 
     >>> node_list("wk-node3, 1")
     '1,3'

@@ -1,4 +1,4 @@
-"""The simulator's workload: its keys, and the simulator's rules for their values."""
+"""Defines the workload settings of the load simulator, and validates their values."""
 
 from __future__ import annotations
 
@@ -18,10 +18,13 @@ from wktriage.core.errors import UsageError
 class Key(NamedTuple):
     """The definition of one workload setting.
 
-    ``variable`` is the simulator's environment variable, or None if the setting exists only in its
-    configuration file. ``status`` is the field name under ``config`` in the /status response.
-    ``kind`` is integer, rate, duration or text. ``minimum`` restricts integers, and ``choices``
-    restricts text values.
+    Attributes:
+        name: The name of the setting in wktriage.
+        variable: The simulator's environment variable for the setting, or None if there is none.
+        status: The setting's field name under ``config`` in the simulator's /status response.
+        kind: The type of the value, which is "integer", "rate", "duration" or "text".
+        minimum: The smallest allowed value of an integer setting.
+        choices: The allowed values of a text setting.
     """
 
     name: str
@@ -129,7 +132,7 @@ def check(workload: Mapping[str, Any]) -> None:
 
 
 def valid(recorded: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the user-settable values of a recorded workload, omitting invalid ones."""
+    """Return a recorded workload without its invalid values and internal settings."""
     values = {}
     for name in KEYS:
         with suppress(msgspec.ValidationError):
@@ -138,22 +141,25 @@ def valid(recorded: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def offered(workload: Mapping[str, Any]) -> float:
-    """Return the messages per second of all channels together."""
+    """Return the total message rate of a workload across all channels, in messages per second."""
     channels = int(workload["person_channels"]) + int(workload["group_channels"])
     return channels * (parse_rate(workload["rate"]) or 0.0)
 
 
 def rate_for(workload: Mapping[str, Any], messages: float) -> str:
-    """Return the per-channel ``rate`` for a total of at most ``messages`` per second."""
+    """Convert a total rate in messages per second to a per-channel rate, rounded down.
+
+    For example, ``messages=100`` gives "5/s" for a workload with 20 channels.
+    """
     channels = int(workload["person_channels"]) + int(workload["group_channels"])
     return f"{math.floor(messages / channels * 1e9 + 1e-3) / 1e9:.15g}/s"
 
 
 def scaled(workload: Mapping[str, Any], share: float) -> dict[str, Any]:
-    """Return the workload with its users and channels multiplied by ``share``.
+    """Return a copy of the workload with its user and channel counts multiplied by ``share``.
 
-    The warm-up is not shortened, because some channels would then be created during the window (13
-    % of them with a warm-up of 3 s).
+    The warm-up keeps its length so that all channels are created before the measurement starts. In
+    a test with a 3-second warm-up, 13 % of the channels were created too late.
     """
     person, group = (
         math.ceil(share * workload[f"{kind}_channels"]) for kind in ("person", "group")
@@ -164,9 +170,10 @@ def scaled(workload: Mapping[str, Any], share: float) -> dict[str, Any]:
 
 
 def spread(workload: Mapping[str, Any], times: int) -> dict[str, Any]:
-    """Multiply the channel counts by ``times`` at the same total load.
+    """Spread a workload over more channels without changing the total message rate.
 
-    Return the changed values.
+    ``times`` is the factor by which the channel counts are multiplied. The result contains only the
+    settings that changed.
     """
     wider = {kind: times * workload[kind] for kind in ("person_channels", "group_channels")}
     wider["users"] = max(workload["users"], 2 * wider["person_channels"])
@@ -175,5 +182,8 @@ def spread(workload: Mapping[str, Any], times: int) -> dict[str, Any]:
 
 
 def environment(workload: Mapping[str, Any]) -> dict[str, str]:
-    """Return the simulator's environment variables for a workload (with ``uid_prefix``)."""
+    """Convert a workload to the simulator's environment variables.
+
+    The workload must include the ``uid_prefix`` key.
+    """
     return {variable: str(workload[name]) for variable, name in VARIABLES.items()}

@@ -1,8 +1,9 @@
-"""Finds earlier bundles for a run: its healthy baseline, its clean twin and its reference.
+"""Finds the earlier runs that a new run depends on or is compared with.
 
-Scenarios only run after a recent, healthy smoke-default on the same stack, the baseline. A clean
-twin has the same inputs as a run on accumulated data, except for the mode. A reference has
-the same inputs except for the code.
+- A *baseline* is a recent, healthy run of smoke-default on the same stack. Most runs need a
+  baseline before they can start.
+- A *clean twin* had the same inputs as a run on accumulated data, but started without data.
+- A *reference* is a healthy run that had the same inputs but used different code.
 """
 
 from __future__ import annotations
@@ -64,11 +65,13 @@ Fits = Callable[[Mapping[str, Any], Mapping[str, Any]], bool]
 
 
 def find_baseline(runs_dir: Path, stack: Mapping[str, Any]) -> Found | None:
-    """Return the newest smoke-default on the same stack if it is healthy, or else None.
+    """Return the bundle path and the verdict of a healthy baseline run, or None.
 
-    If the newest run failed or did not finish, older runs are not considered. ``stack`` contains
-    the fields of stack.json and the ``boot_id`` of the hosts. Two stacks count as different if any
-    of the compared fields is unknown.
+    Only the newest smoke-default run on the same stack is considered. That run must be complete,
+    healthy and at most 24 hours old.
+
+    ``stack`` identifies the stack. It contains the fields of stack.json and the hosts' ``boot_id``.
+    If an identifying field is unknown, no run matches.
     """
     target = _identity(stack)
 
@@ -95,10 +98,12 @@ def _identity(facts: Mapping[str, Any]) -> dict[str, Any]:
 
 @dataclass(frozen=True)
 class Gate:
-    """The decision whether a run can start.
+    """The result of checking whether a run has the healthy baseline that it needs to start.
 
-    ``found`` is the baseline that the decision is based on. ``run_next`` means that a baseline must
-    run first. ``refused`` means that the baseline failed.
+    Attributes:
+        found: The bundle path and the verdict of the baseline run, or None.
+        run_next: Whether a baseline must be run first.
+        refused: Whether the run must not start because its baseline failed.
     """
 
     found: Found | None = None
@@ -107,10 +112,11 @@ class Gate:
 
 
 def gate(request: Request, boot_id: str | None, ran: Sequence[str]) -> Gate:
-    """Decide whether a run may start. ``ran`` has the baselines that ran for it so far.
+    """Decide whether a run can start, needs a baseline run first, or must be refused.
 
-    A baseline that missed its criteria only slightly is repeated once before it counts as failed. A
-    replay uses the recorded baseline.
+    ``ran`` lists the bundle ids of the baseline runs that were already attempted for this request.
+    If the first attempt failed only narrowly, one retry is requested. A replayed run uses the
+    baseline from its recording.
     """
     driver, paths = drivers.named(request.driver), RunPaths.from_request(request)
     own = driver.own_baseline(request)
@@ -131,11 +137,14 @@ def gate(request: Request, boot_id: str | None, ran: Sequence[str]) -> Gate:
 
 
 def needed(request: Request, purpose: str) -> bool:
-    """Return whether a run needs a healthy baseline first.
+    """Return whether a healthy baseline run is required before the requested run.
 
-    The baseline protects against running high rates on a broken stack. A comparison with a lighter
-    load is exempt, so that it can diagnose a failing baseline. Runs of ``scale`` may also have more
-    users, because their rate is low and their size increases gradually.
+    The baseline prevents a heavy load from being applied to a broken cluster. These runs do not
+    need a baseline:
+
+    - Runs of the baseline scenario itself, unless they inject a fault.
+    - Comparison runs with a lighter load than the baseline. They can diagnose a failing baseline.
+    - Runs of ``scale`` with a lower message rate than the baseline, even if they have more users.
     """
     if request.scenario == BASELINE_SCENARIO and not request.fault:
         return False
@@ -166,15 +175,16 @@ def missed_narrowly(verdict: Verdict) -> bool:
 
 
 def find_twin(runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | None) -> Found | None:
-    """Return the newest clean twin of a run on accumulated data, or None.
+    """Find a recent run that had the given inputs and image, but started without any data.
 
-    A clean twin is a run that started without data but had the same image and otherwise the same
-    ``inputs`` (see fingerprint.json). The scenario name can differ if the success criteria are
-    equal. For example, ``accumulated-data`` is ``smoke-default`` on old data. The boot id and the
-    window length can also differ.
+    Comparing with such a run shows whether accumulated data causes a problem. The scenario name can
+    differ, as long as the success criteria are the same.
 
-    Unclassified runs are skipped. Failed runs of the fault lab are also skipped, because their
-    inputs do not show which fault was injected.
+    Runs without a conclusive verdict are skipped. Failed runs of the fault lab are also skipped,
+    because they were broken on purpose.
+
+    Returns:
+        The bundle path and the verdict of the newest match, or None.
     """
 
     def fits(manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
@@ -195,11 +205,19 @@ def find_twin(runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | Non
 def find_references(
     runs_dir: Path, inputs: Mapping[str, Any], image_digest: str | None, seconds: float | None
 ) -> list[Path]:
-    """Return the newest and the oldest healthy run with the same inputs and window, but other code.
+    """Find earlier healthy runs that differ from the current run only in their code.
 
-    The list has zero to two entries. The oldest run reveals small regressions that add up over
-    time. ``inputs`` has the format of fingerprint.json. Runs of the fault lab and of searches are
-    ignored.
+    Runs that were started by the fault lab or for comparisons and experiments are ignored.
+
+    Args:
+        runs_dir: The directory to search.
+        inputs: The current run's inputs, in the format of fingerprint.json.
+        image_digest: The digest of the current run's build.
+        seconds: The length of the current run's measurement window.
+
+    Returns:
+        Up to two bundle paths, for the newest match and the oldest match. The oldest match reveals
+            small regressions that add up over time.
     """
 
     def fits(manifest: Mapping[str, Any], prints: Mapping[str, Any]) -> bool:
@@ -227,9 +245,9 @@ def _ask_the_same(one: str, other: str) -> bool:
 
 @dataclass(frozen=True)
 class EarlierRun:
-    """A bundle in the directory of runs.
+    """A past run that is stored in the runs directory.
 
-    If it is interrupted, incomplete or unreadable, it has no verdict.
+    ``verdict`` is None if the run was interrupted, or if its bundle is incomplete or unreadable.
     """
 
     bundle: Path
@@ -238,12 +256,16 @@ class EarlierRun:
 
     @property
     def category(self) -> str:
-        """The category of its verdict; "insufficient evidence" without one."""
+        """The category of the run's verdict, or "insufficient evidence" if there is no verdict."""
         return self.verdict["category"] if self.verdict else ABSTAIN
 
 
 def earlier_runs(runs_dir: Path, fits: Fits, *, newest_first: bool = True) -> Iterator[EarlierRun]:
-    """Yield the matching runs in order of age. Each run is classified only when it is reached."""
+    """Yield the stored runs for which ``fits(manifest, fingerprint)`` returns true.
+
+    The runs are sorted by creation time. Verdicts are computed lazily, so stopping the iteration
+    early saves time.
+    """
     manifests = {path: read_object(path / MANIFEST) or {} for path in runs_dir.glob("[!.]*")}
     # Sort by creation time, because the user can choose any id. UTC timestamps sort as text.
     for bundle in sorted(
@@ -268,7 +290,7 @@ def _is_recent(manifest: Mapping[str, Any]) -> bool:
 
 
 def reference(bundle: Path, verdict: Verdict) -> dict[str, Any]:
-    """Return the contents of references/baseline.json: the baseline's bundle and verdict."""
+    """Return a summary of a baseline run, in the format of references/baseline.json."""
     return {
         **in_short(bundle, verdict),
         "figures": {k: v for k, v in verdict["signals"].items() if k in FIGURES},
@@ -279,10 +301,10 @@ def reference(bundle: Path, verdict: Verdict) -> dict[str, Any]:
 
 
 def in_short(bundle: Path, verdict: Verdict) -> dict[str, Any]:
-    """Return a reference to a bundle, with the main results of its verdict.
+    """Return a dict that identifies a bundle and summarizes its verdict.
 
-    Measurements are left out, because they are not comparable between a clean run and a run on
-    accumulated data.
+    The dict contains no measurements, because it is also used to compare clean runs with runs on
+    accumulated data. Measurements from those two modes are not comparable.
     """
     manifest = bundle / MANIFEST
     return {

@@ -1,4 +1,4 @@
-"""Builds and validates the extra vars that repeat or vary a run on the current stack."""
+"""Builds the Ansible extra vars for repeating an earlier run, with or without changes."""
 
 from __future__ import annotations
 
@@ -37,12 +37,16 @@ They change no result, except for the code to build, which a case records separa
 
 @dataclass(frozen=True)
 class Bench:
-    """The environment in which runs are repeated or varied.
+    """The test environment that a command uses for all of its runs.
 
-    ``driver`` and ``hosts`` come from the inventory. Default paths are relative to ``root``.
-    ``stack`` contains the extra vars that all runs share. ``say`` prints a progress message.
-    ``node_env`` contains the user's node settings, which supply the values that are not taken from
-    a bundle.
+    Attributes:
+        driver: The name of the driver that provides the cluster, such as "compose".
+        benchmark_host: Whether the cluster's data may be deleted.
+        root: The directory that default paths are relative to.
+        hosts: The hosts from the inventory.
+        stack: The Ansible extra vars that all runs share.
+        say: A function that prints a progress message.
+        node_env: The environment variables that the user set for the nodes.
     """
 
     driver: str
@@ -55,11 +59,11 @@ class Bench:
 
     @property
     def runs_dir(self) -> Path:
-        """The directory of bundles."""
+        """The absolute path of the directory in which bundles are stored."""
         return Path.cwd() / Path(str(self.stack.get("runs_dir", self.root / "runs"))).expanduser()
 
     def with_options(self, options: RunOptions) -> Bench:
-        """Return this bench with the user's variables for the stack and the nodes."""
+        """Return a copy that uses the stack variables and node settings from ``options``."""
         return replace(self, stack=options.stack, node_env=options.run.get("node_env"))
 
     def check(self, values: Mapping[str, Any], *, built: bool = True) -> Request:
@@ -94,10 +98,15 @@ class Bench:
         return codes.digest(json.dumps(parts, sort_keys=True, default=str))
 
     def request(self, original: Bundle, inputs: Mapping[str, Any], duration: int) -> dict[str, Any]:
-        """Return the extra vars of a run with these inputs and a window of ``duration`` seconds.
+        """Return the Ansible extra vars that repeat an earlier run, possibly with changes.
 
-        ``original`` is the bundle of the run to repeat or vary. Raises UsageError if this stack
-        does not support the run.
+        Args:
+            original: The bundle of the earlier run.
+            inputs: The inputs that the new run should have, in the format of fingerprint.json.
+            duration: The length of the new run's measurement window, in seconds.
+
+        Raises:
+            UsageError: The run cannot be repeated on this stack.
         """
         values = {**self.stack, **request_of(inputs), "duration": duration}
         if not drivers.named(self.driver).replays:
@@ -114,16 +123,19 @@ class Bench:
         return values
 
     def named(self, values: Mapping[str, Any]) -> dict[str, Any]:
-        """Add a new bundle id to the extra vars. An unhealthy verdict won't fail the play."""
+        """Return a copy of a run's extra vars with a new bundle id.
+
+        The copy also sets ``fail_on=never``, so that an unhealthy run does not stop the playbook.
+        """
         scenario = values.get("scenario") or self.check(values).scenario
         return {**values, "fail_on": "never", "bundle_id": new_bundle_id(str(scenario))}
 
     def predict(self, values: Mapping[str, Any], control: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the fingerprint inputs that a run with these extra vars will have.
+        """Predict the inputs that a run will record in its fingerprint, without starting the run.
 
-        Some inputs, such as the image, are only known after a build. They are copied from
-        ``control``, which contains the inputs of the control run. Raises UsageError for an invalid
-        value.
+        ``values`` contains the run's extra vars. Some inputs, such as the image, are unknown until
+        the code is built. Those inputs are copied from ``control``, which holds the inputs of an
+        earlier run. Raises UsageError if an extra var is invalid.
         """
         request = self.check(values)
         document = planning.run_document(request, purpose="experiment", boot_id=None)
@@ -142,14 +154,21 @@ class Bench:
         return predicted
 
     def code(self, ref: str, *, counters: bool = False) -> Code:
-        """Resolve a git ref and how to build it. Raises UsageError when that isn't possible."""
+        """Resolve a git ref to a commit and its build settings.
+
+        If ``counters`` is true, the build will include Go's coverage counters. Raises UsageError if
+        the ref is unknown, or if no repository or build command is configured.
+        """
         code = codes.requested(self.stack, self.runs_dir, ref, counters=counters)
         if code is None:
             raise UsageError("no git ref given")
         return code
 
     def revision(self, name: str, *, counters: bool = False) -> Code:
-        """Resolve a release, or else a git ref. Raises UsageError when that isn't possible."""
+        """Resolve a release version, an archive path or a git ref to the code to run.
+
+        Raises UsageError if the name cannot be resolved.
+        """
         values = {**self.stack, codes.CODE: name}
         code = codes.requested(values, self.runs_dir, counters=counters)
         if code is None:
@@ -157,9 +176,9 @@ class Bench:
         return code
 
     def build(self, ref: str, *, counters: bool = False) -> tuple[str, bytes]:
-        """Build a git ref; return the file name for the build's output, and the output.
+        """Build a git ref, and return the build log as ``(file name, contents)``.
 
-        Raises BuildError.
+        If ``ref`` names a release, nothing is built. Raises BuildError if the build fails.
         """
         code = self.revision(ref, counters=counters)
         if code.is_release:  # role stack downloads it
@@ -179,7 +198,11 @@ def window_of(bundle: Bundle) -> int:
 
 
 def scenario_of(inputs: Mapping[str, Any]) -> str:
-    """Return the scenario of these inputs, or ``custom`` if their workload differs from it."""
+    """Return the name of the scenario to use for repeating a run with the given inputs.
+
+    The result is normally the recorded scenario. The result is "custom" if that scenario is unknown
+    or does not allow the workload in ``inputs``.
+    """
     name = str(inputs.get("scenario"))
     if name not in scenarios.names() or name == scenarios.CUSTOM:
         return scenarios.CUSTOM
@@ -190,7 +213,7 @@ def scenario_of(inputs: Mapping[str, Any]) -> str:
 
 
 def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the extra vars of a run with these fingerprint inputs."""
+    """Convert the inputs in a run's fingerprint to the extra vars that would repeat the run."""
     name = scenario_of(inputs)
     request = {"scenario": name, "mode": inputs.get("mode"), codes.CODE: codes.built(inputs)}
     if name == scenarios.adjustable(name):

@@ -1,4 +1,7 @@
-"""The controller's side of the collector: its settings, host clocks, and fetching its evidence."""
+"""Configures the evidence collector for each host, and downloads the collected evidence.
+
+This module runs on the controller. It also measures the clock offset of each host.
+"""
 
 from __future__ import annotations
 
@@ -49,12 +52,18 @@ GOOD_SECONDS = 0.05
 
 
 def directory(request: Request, host: str) -> str:
-    """Return the collector's directory on a host. Inventory hosts may share a machine."""
+    """Return the path of the collector's working directory on a host.
+
+    The path includes the host name, because several inventory hosts can be the same machine.
+    """
     return directory_in(request.host_dir, request.bundle_id, host)
 
 
 def directory_in(host_dir: str, bundle_id: str, host: str) -> str:
-    """Return :func:`directory` for an earlier run, whose request is gone."""
+    """Return the path of the collector's working directory for the given run and host.
+
+    Use this function instead of :func:`directory` if the run's ``Request`` is not available.
+    """
     name = re.sub(r"[^A-Za-z0-9_.-]", "_", host)
     return f"{host_dir.rstrip('/')}/.work/{bundle_id}/collector/{name}"
 
@@ -66,17 +75,18 @@ def spec(
     clock: ClockReading | None,
     settings: Mapping[str, Any],
 ) -> dict[str, Any]:
-    """Return the collector's specification (spec.json) for a host.
+    """Return the configuration (spec.json) of the evidence collector on one host.
 
-    ``settings`` has the user's settings from role evidence, and ``begin_at``, the controller's time
-    (epoch seconds) at which all hosts take their first sample. Raises UsageError for invalid ones.
+    ``settings`` contains the variables of the Ansible role ``evidence``. Its optional key
+    ``begin_at`` is the Unix time at which all hosts take their first sample. Raises UsageError if a
+    sampling interval is too short.
 
-    All durations in the result are in seconds. These keys control the measurement window:
+    All durations in the result are in seconds. These keys control the measurement:
 
-    - ``window.at_once`` opens it when the load runs, instead of when its counters first change.
-    - ``window.held_up_to`` keeps it open for a fault until the controller ends it, up to this time.
-    - ``presence_urls`` delays it until all users of these nodes have a presence route.
-    - ``own_stack`` ends the collection if a process keeps exiting before the load runs.
+    - ``window.at_once``: Start as soon as the load runs, without waiting for its first counters.
+    - ``window.held_up_to``: The longest time to keep measuring in a run with a fault.
+    - ``presence_urls``: Wait to start until all users on these nodes have a presence route.
+    - ``own_stack``: Give up if a process keeps exiting before the load starts.
     """
     lead, begin_at = topology.lead == host, settings.get("begin_at")
     # wkbench measures by its own clock, so its window can't wait.
@@ -126,7 +136,7 @@ def spec(
 
 
 def deadline_seconds(document: Mapping[str, Any]) -> float:
-    """Return the seconds after which a collector must have finished."""
+    """Return the timeout for a collector in seconds. ``document`` is the result of :func:`spec`."""
     window = float(max(document["window"]["seconds"], document["window"].get("held_up_to", 0)))
     # If a node hangs, its profile times out a few seconds after the regular duration.
     profiles = 2 * float(document["profile_seconds"])
@@ -136,7 +146,11 @@ def deadline_seconds(document: Mapping[str, Any]) -> float:
 def host_task_command(
     python: str, function: Callable[..., None], *arguments: object
 ) -> tuple[str, bytes]:
-    """Return the command and the input with which a host calls a function of ``host_tasks``."""
+    """Build a shell command that calls a function of the ``host_tasks`` module on a host.
+
+    Returns the command and the Python source code to send to its standard input. ``python`` is the
+    path of the host's Python interpreter.
+    """
     call = f"main({function.__name__!r}, *{arguments!r})\n"
     # The name in the command is only for those who read a log or a list of processes.
     command = shlex.join([python, "-IS", "-", function.__name__])
@@ -166,20 +180,25 @@ def read_clock(ask: Callable[[], str]) -> ClockReading:
 
 
 def last_line(printed: str) -> str:
-    """Return the last line that a command printed, as login scripts may print something first."""
+    """Return the last line of a command's output, to skip any text from login scripts."""
     return (printed.strip().splitlines() or [""])[-1]
 
 
 def fetch(offer: str, ask: Callable[[int, int], str], target: Path, broken: type[Exception]) -> int:
-    """Download a host's evidence archive to ``target`` and return its size in bytes.
+    """Download a host's evidence archive, and return its size in bytes.
 
-    ``offer`` is the output of the host task ``pack``. The size is 0 if the host has no evidence.
+    Returns 0 if the host has no evidence. An interrupted download resumes where it stopped.
 
-    ``ask`` runs the host task ``send`` with an offset and a length. It must raise ``broken`` if the
-    connection fails. The call is retried after each delay in ``PAUSES``, and the last error is
-    raised again. An interrupted transfer resumes from a partial file next to ``target``.
+    Args:
+        offer: The output of the host task ``pack``, which gives the archive's size and checksum.
+        ask: A function that takes an offset and a length, and returns that part of the archive in
+            base64.
+        target: The local path for the archive.
+        broken: The exception type that ``ask`` raises if the connection fails. The call is retried
+            three times before the exception is passed on.
 
-    Raises InfraError if the archive is damaged or too large.
+    Raises:
+        InfraError: The archive is damaged or too large.
     """
     line = last_line(offer)
     if line == host_tasks.NOTHING:

@@ -1,6 +1,7 @@
-"""Compares two bundles: their verdicts, settings, and what a message costs in each function.
+"""Compares the verdicts, the settings and the per-function costs of two runs.
 
-Runs that can't be compared are refused. One run on each side is not enough to conclude anything.
+Costs are omitted if the runs are not comparable. A difference between two single runs can be noise,
+so the result is only a hint.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from wktriage.verdict.classification import analyze
 
 
 class Difference(msgspec.Struct, frozen=True):
-    """A setting or result of both bundles; None if unknown."""
+    """The values that one setting or result has in two bundles. An unknown value is None."""
 
     path: str
     one: Any
@@ -32,7 +33,11 @@ class Difference(msgspec.Struct, frozen=True):
 
 
 class Differences(msgspec.Struct, frozen=True):
-    """The differences of two bundles. ``refused`` says why their numbers can't be compared."""
+    """The result of comparing two bundles.
+
+    If the measurements of the bundles are not comparable, ``refused`` lists the reasons and
+    ``changes`` is None.
+    """
 
     one: str
     other: str
@@ -44,12 +49,15 @@ class Differences(msgspec.Struct, frozen=True):
 
     @property
     def agree(self) -> bool:
-        """Whether category and hypothesis of the two verdicts are the same."""
+        """Whether both verdicts have the same category and the same hypothesis."""
         return all(each.one == each.other for each in self.verdicts[:2])
 
 
 def compare(one: Bundle, other: Bundle) -> Differences:
-    """Compare two bundles. Raises UsageError when one has no fingerprint."""
+    """Compare the verdicts, settings and costs of two bundles.
+
+    Raises UsageError if either bundle has no fingerprint.
+    """
     left, right = fingerprint_of(one), fingerprint_of(other)
     inputs = tuple(
         Difference(path, at(left["inputs"], path), at(right["inputs"], path))

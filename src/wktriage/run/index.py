@@ -1,6 +1,7 @@
-"""Lists the bundles in a runs directory, and chooses old ones to remove.
+"""Lists the bundles in a runs directory, and selects old bundles for deletion.
 
-Builds of git refs (:mod:`wktriage.stack.builds`) are kept there, too, and removed with their runs.
+The runs directory also holds builds of git refs (see :mod:`wktriage.stack.builds`). A build is
+selected for deletion when no remaining bundle uses it.
 """
 
 from __future__ import annotations
@@ -25,7 +26,11 @@ from wktriage.stack import builds
 
 
 class ListedRun(msgspec.Struct, frozen=True):
-    """A bundle. ``category`` comes from its verdict.json, or is ``not classified`` without one."""
+    """A summary of one bundle in the list of runs.
+
+    ``category`` is read from the bundle's verdict.json. If that file is missing, the category is
+    "not classified".
+    """
 
     id: str
     created: str
@@ -42,7 +47,7 @@ class ListedRun(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class Built:
-    """A build of a git ref, or the remains of a failed one."""
+    """The path and the size of a stored build. The build may have failed or be incomplete."""
 
     path: Path
     bytes: int
@@ -72,10 +77,14 @@ def runs(runs_dir: Path) -> list[ListedRun]:
 
 
 def plan_prune(runs_dir: Path, cases_dir: Path, keep: int) -> Prune:
-    """Choose what to remove so that the ``keep`` newest bundles remain.
+    """Select the old bundles and builds to delete, without deleting anything.
 
-    Bundles that a case uses are kept, and so are the baselines of kept bundles. Builds are removed
-    if no kept bundle ran them. Raises UsageError for an unreadable case, as it may need any bundle.
+    ``keep`` is the number of recent bundles to retain. An older bundle is also retained if a case
+    uses it, or if it is the baseline of a retained bundle. An old build is deleted if no retained
+    bundle uses it.
+
+    Raises UsageError if a case cannot be read, because the bundles that the case needs are then
+    unknown.
     """
     rows = runs(runs_dir)
     needed: dict[str, str] = {}

@@ -28,7 +28,10 @@ STEPS_SECONDS = 55.0  # six steps of a capacity search; sixteen slow ones take t
 
 
 def workload(request: Request) -> dict[str, Any]:
-    """Return the workload of a run with a unique user id prefix, so that channels start cold."""
+    """Return a run's workload settings with a unique prefix for user ids.
+
+    The prefix prevents the run from reusing the channels of an earlier run.
+    """
     run = hashlib.sha256(request.bundle_id.encode()).hexdigest()[:8]
     return {**request.workload, "uid_prefix": f"t{run}-u"}
 
@@ -65,10 +68,10 @@ def baseline_request(request: Request) -> Request:
 
 
 def ready_timeout(request: Request) -> float:
-    """Return the seconds after which a simulator that isn't running counts as failed.
+    """Return how many seconds to wait for the load simulator to start.
 
-    This is the sum of its own readiness timeout, the time to connect all users twice (as it may
-    restart once), warm-up, one restart pause and any wait for its first counters.
+    The timeout covers the simulator's readiness check, connecting all users, the warm-up and any
+    load steps of a capacity search. It also allows for one restart of the simulator.
     """
     starting = READINESS_SECONDS + _connecting(request) + RETRY_SECONDS
     return starting + _before_window(request) + 10 * _steps(request)
@@ -90,7 +93,7 @@ def _before_window(request: Request) -> float:
 
 
 def expected_seconds(request: Request) -> float:
-    """Estimate how long a run takes up to its report, without a build or a baseline."""
+    """Estimate how many seconds a run takes, excluding any build or baseline run."""
     # Otherwise the cluster runs already, or is a recording.
     starts_load = drivers.named(request.driver).runs_baselines
     waiting = _before_window(request) + _steps(request) if starts_load else 0.0
@@ -102,7 +105,7 @@ def expected_seconds(request: Request) -> float:
 
 
 def expected_time(*requests: Request) -> str:
-    """Say how long these runs take together, rounded up: "50 s" or "3.5 min"."""
+    """Return the estimated total duration of the runs as text, such as "50 s" or "3.5 min"."""
     seconds = sum(map(expected_seconds, requests))
     if seconds <= 90:
         return f"{math.ceil(seconds / 10) * 10} s"
@@ -110,7 +113,10 @@ def expected_time(*requests: Request) -> str:
 
 
 def run_document(request: Request, *, purpose: str, boot_id: str | None) -> dict[str, Any]:
-    """Return the first version of run.json, with the request. The stack's facts are added later."""
+    """Return the initial contents of run.json, which describe the requested run.
+
+    Details of the cluster are added to the file later.
+    """
     definition, git = None, None
     if request.scenario in scenarios.names():  # a recording may have an unknown one
         definition = scenarios.as_run(request.scenario, request.limits, request.workload).as_dict()

@@ -1,4 +1,4 @@
-"""Checks hosts and stack before anything starts. Each error names a remedy."""
+"""Checks that the hosts are ready before a run starts, and explains how to fix any problems."""
 
 from __future__ import annotations
 
@@ -134,15 +134,19 @@ def run(request: Request, answers: Mapping[str, Mapping[str, Any]], driver: Driv
 
 
 def is_down(answer: Mapping[str, Any]) -> bool:
-    """Return whether a task failed because its host gave no answer.
+    """Return whether an Ansible task failed because its host did not respond.
 
-    A refused login, an unknown host key or an unknown name is a mistake in the inventory instead.
+    The result is False for a rejected login, an unknown host key or an unknown host name. Those
+    errors indicate a mistake in the inventory rather than a host that is down.
     """
     return bool(answer.get("unreachable") and _NO_ANSWER.search(str(answer.get("msg"))))
 
 
 def probe_error(answer: Mapping[str, Any]) -> str:
-    """Return why a host could not be probed, from the result of the failed task."""
+    """Return the error message of a failed host probe, with a suggested fix if one is known.
+
+    ``answer`` is the result of the failed Ansible task.
+    """
     message = " ".join(str(answer.get("msg") or "no answer").split()).removeprefix("Task failed: ")
     remedies = {
         "host key": "log in once with ssh to verify and accept the host key",

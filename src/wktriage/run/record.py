@@ -1,10 +1,13 @@
-"""Keeps the state of a run in progress on disk, so that another process can finish it.
+"""Saves the state of an unfinished run on disk, so that another process can finish the run.
 
-``runs_dir/<bundle_id>/`` is the bundle, and ``runs_dir/.work/<bundle_id>/`` has the run's work
-files. ``runs_dir/.pending/<bundle_id>.json`` exists from before the stack starts until the bundle
-is written. The work files stay longer if a host still has evidence.
+A run uses these paths in the runs directory:
 
-The pending file and ``run.json`` among the work files have the same facts, so either may be lost.
+- ``<bundle_id>/`` is the bundle.
+- ``.work/<bundle_id>/`` holds temporary files. It is kept until all evidence has been fetched.
+- ``.pending/<bundle_id>.json`` marks the run as unfinished until the bundle is written.
+
+The state is stored in both the pending file and ``.work/<bundle_id>/run.json``. The run can still
+be recovered if one of the two files is lost.
 """
 
 from __future__ import annotations
@@ -80,11 +83,14 @@ class RunPaths:
         self.reserve_file = runs_dir / ".pending" / f".{bundle_id}.reserve"
 
     def archive(self, host: str) -> Path:
-        """Return the file that exists once a host's evidence has arrived completely."""
+        """Return the local path of a host's evidence archive.
+
+        The file exists only after the download is complete.
+        """
         return self.packed / f"{host}.tar.gz"
 
     def cleared(self, host: str) -> Path:
-        """Return the marker file that confirms that a host holds no more evidence of the run."""
+        """Return the path of the marker file that shows that a host has no evidence left."""
         return self.packed / f"{host}.cleared"
 
     @classmethod
@@ -94,14 +100,13 @@ class RunPaths:
 
 
 def claim(runs_dir: Path, *, named: bool) -> None:
-    """Mark a runs directory as trusted.
+    """Mark a runs directory as trusted, or raise UsageError if it might belong to someone else.
 
-    wktriage executes programs that are stored in hidden subdirectories of the runs directory.
-    Someone else could have put programs there, because the default runs directory can be inside the
-    current directory.
+    wktriage executes programs from hidden subdirectories of the runs directory. If a directory
+    already has such subdirectories when wktriage first uses it, an attacker could have planted
+    them, so the directory is rejected.
 
-    Raises UsageError if the directory is not trusted yet and already has hidden subdirectories.
-    ``named`` means that the user chose the directory explicitly, which skips this check.
+    Pass ``named=True`` to skip this check when the user chose the directory explicitly.
     """
     if runs_dir.parent == PROJECT or receipts.exists(runs_dir, b""):
         return
@@ -148,7 +153,7 @@ def _files(paths: RunPaths) -> tuple[Path, Path]:
 
 
 def facts(paths: RunPaths) -> RunRecord:
-    """Return the record of a run. The record of a finished run is empty."""
+    """Read the saved state of an unfinished run. For a finished run, the result is empty."""
     return RunRecord.from_document(_document(paths))
 
 
@@ -204,12 +209,18 @@ def note(paths: RunPaths, **news: Any) -> bool:
 
 
 def note_failure(paths: RunPaths, task: str, message: str) -> None:
-    """Record which task of a run failed, and why. Raises InfraError if it can't be written."""
+    """Save the name and the error message of a failed task in the run's record.
+
+    Raises InfraError if the record cannot be written.
+    """
     note(paths, failed={"task": task, "message": message[:2000]})
 
 
 def note_settling(paths: RunPaths, seconds: float, unsettled: str | None) -> None:
-    """Record how long a host waited for stable leaders, and the reason if the wait failed."""
+    """Record how many seconds a host waited for the cluster's leaders to become stable.
+
+    ``unsettled`` is the reason why the wait failed, or None if the wait succeeded.
+    """
     # Hosts report in any order, and one's success must not erase another's reason.
     note(paths, settling_seconds=seconds, **({"unsettled": unsettled} if unsettled else {}))
 
@@ -221,9 +232,10 @@ def why_unfinished(paths: RunPaths) -> str | None:
 
 
 def interrupt(paths: RunPaths | None) -> list[str]:
-    """Record that the user interrupted a run; return a message about its evidence.
+    """Record that the user interrupted a run, and return the lines to print.
 
-    ``paths`` is the latest run, None if there is none.
+    The lines tell the user whether evidence is saved, and where. Pass None if no run has started
+    yet.
     """
     if paths is None or not (paths.pending_file.exists() or paths.bundle.exists()):
         return ["Interrupted before the run started: there is no evidence to save."]
@@ -240,9 +252,10 @@ def interrupt(paths: RunPaths | None) -> list[str]:
 def end(paths: RunPaths, *, waits: bool = False) -> None:
     """Mark a run as finished and remove its temporary files.
 
-    An empty bundle directory is also removed, as are partial bundles left by killed processes. Set
-    ``waits`` if a host still has evidence. The work files are then kept, so that the bundle can be
-    rebuilt when the evidence arrives.
+    Empty and partially written bundle directories of the run are also removed.
+
+    Pass ``waits=True`` if some evidence has not been fetched from a host yet. The temporary files
+    are then kept, so that the bundle can be rebuilt when that evidence arrives.
     """
     with suppress(OSError):
         paths.bundle.rmdir()
@@ -263,12 +276,12 @@ def end(paths: RunPaths, *, waits: bool = False) -> None:
 
 
 def under_way(runs_dir: Path) -> bool:
-    """Return whether a run is under way, or was interrupted and is not finished yet."""
+    """Return whether any run in the directory is unfinished, including interrupted runs."""
     return any((runs_dir / ".pending").glob("*.json"))
 
 
 def interrupted(runs_dir: Path) -> list[RunPaths]:
-    """Return the unfinished runs whose process is gone, oldest first."""
+    """Return the unfinished runs whose controlling process has exited. The oldest run is first."""
     # Ids are taken from the names of files, since their contents may be damaged.
     marked = {mark.stem for mark in runs_dir.glob(".pending/*.json")}
     ids = marked | {file.parent.name for file in runs_dir.glob(".work/*/run.json")}
@@ -284,6 +297,9 @@ def interrupted(runs_dir: Path) -> list[RunPaths]:
 
 
 def waiting(runs_dir: Path) -> list[RunPaths]:
-    """Return the runs that have ended while a host still had evidence, oldest first."""
+    """Return the runs that have ended but still have evidence on a host.
+
+    The runs are sorted from oldest to newest.
+    """
     marks = sorted(runs_dir.glob(".work/*/waiting.json"))
     return [RunPaths(runs_dir, mark.parent.name) for mark in marks]

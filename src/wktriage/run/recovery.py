@@ -1,13 +1,15 @@
-"""Creates the bundles of runs, even if their playbook was killed.
+"""Creates the bundle of a run, even if the run's playbook was killed.
 
-``python -m wktriage.run.recovery RUNS_DIR BUNDLE_ID PID`` is a run's guard process. It waits in the
-background, and if process PID dies before the run is finished, it creates the bundle. Without PID,
-it finishes a run whose evidence is already on this machine. Evidence on other machines is fetched
-with the teardown playbook. If the guard is gone, too (reboot), or hosts can't be reached, the next
-command finishes the run.
+Each run has a background *guard* process, which is started as ``python -m wktriage.run.recovery
+RUNS_DIR BUNDLE_ID PID``. If the process PID dies before the run is finished, the guard creates the
+bundle. The guard uses the teardown playbook to fetch evidence from remote hosts. If the guard also
+dies, for example in a reboot, the next wktriage command finishes the run.
 
-If a host's evidence cannot be fetched, the bundle records that and the run is marked as waiting.
-Later commands that use the host try again, then rebuild and reclassify the bundle.
+If PID is omitted, the command immediately finishes a run whose evidence is already on this machine.
+
+If a host's evidence cannot be fetched, the bundle is written without that evidence and the run is
+marked as *waiting*. The next command that uses the host fetches the evidence, rebuilds the bundle
+and classifies it again.
 """
 
 from __future__ import annotations
@@ -56,11 +58,15 @@ HUNG_SECONDS = 60.0
 def make_bundle(
     paths: RunPaths, *, secrets: Iterable[str] = (), interrupted: str | None = None
 ) -> manifest.Manifest:
-    """Create the bundle of a run from the evidence of its hosts; return its manifest.
+    """Assemble a run's bundle from the collected evidence, and return the bundle's manifest.
 
-    Collectors on this machine that are still running are stopped first. ``secrets`` are hidden in
-    addition to those found in configurations; ``interrupted`` says why the run ended early. Raises
-    the errors of :func:`assembly.assemble`.
+    Any collectors that are still running on this machine are stopped first. Errors from
+    :func:`assembly.assemble` are passed on to the caller.
+
+    Args:
+        paths: The paths of the run's files.
+        secrets: Strings to redact, in addition to the secrets found in configuration files.
+        interrupted: The reason why the run ended early, or None.
     """
     earlier = record.facts(paths)
     # Recorded, since a bundle that is made again needs the same.
@@ -128,7 +134,11 @@ def _pack_here(paths: RunPaths, reason: str | None) -> None:
 
 
 def close(paths: RunPaths) -> None:
-    """End a run whose bundle is written, or mark it as waiting if a host still has evidence."""
+    """Mark a run as finished after its bundle has been written.
+
+    If a host still holds evidence, the run's temporary files are kept so that the evidence can be
+    added later.
+    """
     record.end(paths, waits=bool(left_on_hosts(paths)))
 
 
@@ -154,14 +164,15 @@ def _others(paths: RunPaths) -> dict[str, Path]:
 
 
 def refer(paths: RunPaths, baseline: Path, verdict: Verdict) -> None:
-    """Write the reference to a run's baseline."""
+    """Save a summary of the baseline run, so that it is included in the current run's bundle."""
     write_object(paths.work / "baseline.json", reference(baseline, verdict))
 
 
 def refuse(paths: RunPaths, run: Mapping[str, Any], baseline: Path, *, pid: int) -> None:
-    """Create the bundle of a run that was not started because its baseline is not healthy.
+    """Create a bundle for a run that was not started because its baseline run was unhealthy.
 
-    It has the request, the baseline's topology, and ``references/baseline.json``.
+    The bundle contains the requested options, the baseline's topology, and a summary of the
+    baseline in ``references/baseline.json``.
     """
     record.begin(paths, {**run, "refused": "baseline"}, pid=pid)
     refer(paths, baseline, cached_verdict(baseline))
@@ -173,16 +184,20 @@ def refuse(paths: RunPaths, run: Mapping[str, Any], baseline: Path, *, pid: int)
 def finalise_all(
     runs_dir: Path, *, reason: str = CONTROLLER_GONE, asked: Sequence[str] = ()
 ) -> list[Path]:
-    """Finish all interrupted runs in ``runs_dir`` and return their bundles.
+    """Finish all interrupted runs, and return the paths of their bundles.
 
-    The evidence of each run is saved in a bundle that is marked as interrupted. The run's stack is
-    then removed. ``asked`` lists the hosts whose evidence was fetched. A remote run is skipped if
-    none of its hosts is in that list.
+    For each run, the evidence is saved in a bundle and the cluster is removed. Older bundles are
+    also rebuilt if their missing evidence has arrived. A file lock ensures that only one process
+    does this work at a time.
 
-    If late evidence has arrived for a waiting run, its bundle is rebuilt and analyzed again.
+    Args:
+        runs_dir: The directory that contains the runs.
+        reason: The reason for the interruption, for runs that did not record their own.
+        asked: The hosts from which evidence has been fetched. A run on remote hosts is skipped
+            unless it used at least one of these hosts.
 
-    A lock lets only one process finish runs at a time, so that no stack is removed during a new
-    run. Raises TriageError if a run cannot be finished. The next call tries again.
+    Raises:
+        TriageError: A run could not be finished. The next call tries again.
     """
     marks = runs_dir / ".pending"
     if not marks.is_dir():
@@ -250,17 +265,19 @@ def _finalise(paths: RunPaths, reason: str | None) -> Path:
 
 
 def unfetched(runs_dir: Path) -> list[RunPaths]:
-    """Return the waiting and the interrupted runs with evidence on hosts."""
+    """Return the ended or interrupted runs that still have evidence on at least one host."""
     runs = {p.bundle_id: p for p in (*record.waiting(runs_dir), *record.interrupted(runs_dir))}
     return [paths for paths in runs.values() if left_on_hosts(paths)]
 
 
 def to_fetch(runs_dir: Path, hosts: Sequence[str]) -> list[dict[str, Any]]:
-    """Return the runs that have evidence or a stack on some of these hosts.
+    """Return the earlier runs that left evidence or a cluster on any of the given hosts.
 
-    Each entry has three keys. ``request`` identifies the run and its stack. ``reason`` says why the
-    run ended early. ``interrupted`` is true if the run is unfinished, which means that its stack
-    has not been removed.
+    Each entry is a dict with these keys:
+
+    - ``request`` identifies the run and its cluster.
+    - ``reason`` explains why the run ended early.
+    - ``interrupted`` is true if the run is unfinished, so its cluster still has to be removed.
     """
     places = [(p, [x["host"] for x in left_on_hosts(p)]) for p in record.waiting(runs_dir)]
     places += [(paths, record.facts(paths).remote) for paths in record.interrupted(runs_dir)]
@@ -287,7 +304,10 @@ def command_line(paths: RunPaths) -> list[str]:
 
 
 def guard_run(paths: RunPaths, pid: int) -> int:
-    """Start the run's guard, detached from this process and its terminal; return its pid."""
+    """Start a background process that finishes the run if the process ``pid`` dies.
+
+    The background process is detached from the terminal. Returns its process id.
+    """
     argv = [*command_line(paths), str(pid)]
     null = subprocess.DEVNULL
     guard = subprocess.Popen(
@@ -297,9 +317,10 @@ def guard_run(paths: RunPaths, pid: int) -> int:
 
 
 def watch(paths: RunPaths, pid: int) -> None:
-    """Wait until a run is finished. If process ``pid`` dies first, finish the run.
+    """Wait for a run to finish, and take over if the run's controlling process dies.
 
-    After an interrupt, the process is killed if it doesn't end within HUNG_SECONDS.
+    ``pid`` identifies the controlling process. If that process is still alive ``HUNG_SECONDS``
+    after the run was interrupted, it is killed.
     """
     start = process_start(pid)
     hung_at: float | None = None
@@ -333,7 +354,10 @@ def fetch_and_finish(paths: RunPaths, log: BinaryIO | None = None) -> None:
 
 
 def await_guard(paths: RunPaths) -> bool:
-    """Wait until the guard of an interrupted run has ended; return whether the run is finished."""
+    """Wait for the background process that cleans up an interrupted run.
+
+    Returns True if the run is finished after that process has exited.
+    """
     guard = record.facts(paths).guard
     while guard is not None and process_start(guard) is not None:
         time.sleep(WATCH_SECONDS / 2)

@@ -1,4 +1,4 @@
-"""Repeats the run of a bundle with the request from its fingerprint, and compares both."""
+"""Repeats an earlier run with its recorded settings, and compares the two results."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _NOT_TAKEN = (codes.CODE, "counters", "quiet_window", "steps_up_to", "steps_conf
 
 
 class Options(RunOptions, frozen=True):
-    """``bundle`` is the run to repeat."""
+    """The options of the ``reproduce`` command. ``bundle`` names the run to repeat."""
 
     FIXED = RECORDED
 
@@ -102,10 +102,16 @@ def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
 
 
 def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
-    """Return extra vars that copy an earlier run's load and settings, and notes for the user.
+    """Copy the load and the node settings of the named run, as the ``--like`` option does.
 
-    Values in ``given`` take precedence. The earlier run's revision is not copied, so that a code
-    change can be tested under the same load. Raises UsageError.
+    The extra vars in ``given`` override the copied values. The git revision is not copied, so that
+    changed code can be tested under the same load.
+
+    Returns:
+        A tuple of the extra vars for the new run and a list of notes to show to the user.
+
+    Raises:
+        UsageError: The named run cannot be read, or ``given`` also selects a scenario.
     """
     if "scenario" in given:
         raise UsageError("--like and --scenario both choose the load. Use only one of them.")

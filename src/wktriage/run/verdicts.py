@@ -1,7 +1,8 @@
 """Caches verdicts, so that an unchanged run is not classified again.
 
-A verdict.json can be forged. It is only reused if the user's cache contains a receipt, which
-records that this code produced this verdict from these files.
+A bundle from someone else could contain a forged verdict.json. wktriage therefore saves a receipt
+in the user's cache whenever it computes a verdict. A verdict.json is reused only if it has a
+receipt, and neither the bundle nor wktriage has changed since.
 """
 
 from __future__ import annotations
@@ -28,8 +29,9 @@ _CAP = 16 << 20
 
 
 def cached_verdict(bundle: Path) -> Verdict:
-    """Return a bundle's verdict, from verdict.json if nothing changed since it was analyzed.
+    """Return the verdict of a bundle, and analyze the bundle only if necessary.
 
+    The saved verdict.json is reused if it was computed on this machine and is still up to date.
     Raises UsageError if the directory is not a bundle.
     """
     state = _inputs(bundle)
@@ -44,10 +46,10 @@ def cached_verdict(bundle: Path) -> Verdict:
 
 
 def cached_summary(bundle: Path) -> bytes:
-    """Return a run's encoded costs per message, against which later runs are compared.
+    """Return a serialized summary of a run's costs per message.
 
-    They are cached in the run, to spare reading its profiles again. Raises UsageError if the
-    directory is not a bundle.
+    Later runs are compared with this summary. The summary is cached in the bundle directory, so
+    that the profiles are parsed only once. Raises UsageError if the directory is not a bundle.
     """
     state, file = _inputs(bundle), bundle / evidence_files.COSTS
     with suppress(OSError, TriageError):

@@ -1,7 +1,7 @@
-"""Watches a running cluster for days, and writes a bundle when something goes wrong.
+"""Monitors a running cluster continuously, and writes a bundle when a problem occurs.
 
-The collector's samplers run in this process. They write to a ring buffer on disk, which has one
-folder per minute in the layout of a bundle. A bundle is made from the latest folders.
+This process samples the cluster and stores the samples in a ring buffer on disk. The buffer has one
+directory per minute. When a problem occurs, the newest directories are combined into a bundle.
 """
 
 from __future__ import annotations
@@ -134,9 +134,10 @@ class Step(NamedTuple):
 
 
 class RecentDeliveries:
-    """Compares the message counters of all nodes over the last ``seconds``.
+    """Detects delivery problems by comparing the recent message counters of all nodes.
 
-    ``trouble`` describes the current delivery problem, or is None.
+    The ``seconds`` argument sets how much history is compared. The ``trouble`` attribute describes
+    the current problem, or is None if no problem was detected.
     """
 
     def __init__(self, nodes: int, seconds: float) -> None:
@@ -176,10 +177,14 @@ class RecentDeliveries:
 
 
 class Ring(Evidence):
-    """Evidence with one folder per minute. The oldest are removed beyond ``limit`` bytes.
+    """An on-disk ring buffer that stores evidence in one directory per minute.
 
-    ``latest`` has the newest row of each collector and name. If writing fails, rows and scrapes are
-    still evaluated, and ``failure`` has the first error of the minute.
+    The oldest directories are deleted when the buffer exceeds its size limit in bytes. Write errors
+    are not raised, so that monitoring continues when the disk is full.
+
+    Attributes:
+        latest: A mapping from ``(collector, name)`` to the newest sample.
+        failure: The first write error in the current minute, or None.
     """
 
     def __init__(self, root: Path, limit: int, scraped: Callable[[str, bytes], None]) -> None:
@@ -226,20 +231,24 @@ class Ring(Evidence):
                     self._rows.popitem()[1].close()
 
     def add_row(self, collector: str, row: dict[str, Any]) -> None:
-        """Append a row."""
+        """Append a sample to the collector's file, and also store the sample in ``latest``."""
         with self._writing():
             super().add_row(collector, row)
         self.latest[collector, str(row.get("name", ""))] = row
 
     def add_file(self, collector: str, name: str, content: bytes) -> None:
-        """Write a file, and evaluate it if it is a scrape."""
+        """Write a file to the buffer. Metrics scrapes also go to the ``scraped`` callback."""
         with self._writing():
             super().add_file(collector, name, content)
         if name.endswith(".prom.gz"):
             self._scraped(name, content)
 
     def bring(self, since: float, evidence: Evidence) -> float:
-        """Copy the folders since ``since`` into ``evidence``; return their start (epoch s)."""
+        """Copy the recent contents of the ring buffer into ``evidence``.
+
+        ``since`` is the Unix time at which the copy should start. Only whole directories are
+        copied, so the actual start can differ. Returns the actual start as a Unix time.
+        """
         self.turn()
         folders = [folder for folder, _ in self._sizes]
         late = [f for f in folders if int(f.name) / 1e6 > since]
@@ -267,9 +276,10 @@ class Ring(Evidence):
 
 
 class Watch:
-    """Watches a cluster in a ``with`` statement; call :meth:`news` every second.
+    """A context manager that monitors a running cluster.
 
-    ``ring_bytes`` limits the size of the ring buffer, ``an_hour`` the number of bundles per hour.
+    Call :meth:`news` once per second inside the ``with`` block. ``ring_bytes`` is the maximum size
+    of the on-disk sample buffer. ``an_hour`` is the maximum number of bundles to write per hour.
     """
 
     def __init__(self, request: Request, ring_bytes: int, an_hour: int) -> None:
@@ -367,7 +377,11 @@ class Watch:
         )
 
     def news(self) -> list[str]:
-        """Check the cluster; return new messages: a status line per minute, bundles, growth."""
+        """Check the cluster for problems, and return the messages to print since the last call.
+
+        The messages include alerts, warnings about growing resource usage, and one status line per
+        minute. If a new problem is found, a bundle is written in the background.
+        """
         if abs(step := time.time() - self._run.clock.wall()) > CLOCK_STEP:
             self._stop()
             self._reset()
@@ -594,13 +608,14 @@ class Problems:
         self._times: dict[str, tuple[float, float]] = {}
 
     def new(self, subjects: Collection[str], now: float) -> list[str]:
-        """Return the subjects that count as new problems.
+        """Record the current problems, and return the problems that need a new alert.
 
-        ``subjects`` lists the nodes and signals that have a problem at time ``now``, in seconds. A
-        problem ends when it has not been seen for a minute.
+        ``subjects`` names the nodes and signals that currently have a problem. ``now`` is the
+        current time in seconds. A problem is reported again only after it has been absent for a
+        minute.
 
-        A problem suppresses alerts about its likely consequences, but only during its first minute.
-        Otherwise, a node that stays down would hide later problems.
+        A problem is not reported if it is probably a consequence of another problem that began
+        within the last minute. See :func:`is_new`.
         """
         self._times = {s: times for s, times in self._times.items() if now - times[1] < MINUTE}
         new = []

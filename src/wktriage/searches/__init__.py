@@ -1,8 +1,7 @@
 """Commands that answer a question with a series of runs, such as ``regress`` and ``capacity``.
 
-Each module exports ``SEARCH``, a subclass of ``trials.search.Search``.
-
-The module's name is that of its command, and what its playbook passes to ``wk_search``.
+Each module is named after its command and exports ``SEARCH``, a subclass of
+``trials.search.Search``. A playbook selects a search by passing the command name to ``wk_search``.
 """
 
 from __future__ import annotations
@@ -16,7 +15,10 @@ from wktriage.trials.search import Search
 
 
 def named(name: str) -> type[Search[Any]]:
-    """Return the search with this command. Raises UsageError if there is none."""
+    """Return the class that implements a search command, such as "bisect".
+
+    Raises UsageError if the name is unknown.
+    """
     if name not in SEARCHES:
         raise UsageError(f"no search {name!r}: there are {', '.join(SEARCHES)}")
     search: type[Search[Any]] = import_module(f"{__name__}.{name.replace('-', '_')}").SEARCH

@@ -1,7 +1,8 @@
-"""Finds the commit that introduced a change, by binary search between a good and a bad one.
+"""Uses binary search to find the commit that introduced or fixed a problem.
 
-The good commit is compared with the bad one first, then with one in between at each step. Commits
-that don't build or stay unclear are skipped. The good commit may be newer than the bad one.
+The search first confirms that the good commit and the bad commit behave differently. Each later
+step compares the good commit with a commit between the two. A commit is skipped if it does not
+build or its result is inconclusive. The good commit can be newer than the bad commit.
 """
 
 from __future__ import annotations
@@ -77,10 +78,10 @@ class Bisect(Search[Options]):
         return self.open_case(subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
-        """Return the next trial of the bisection, or the answer.
+        """Return a ``Plan`` if the bisection needs more runs, or the ``Answer`` if it is done.
 
-        Raises BuildError when the good or the bad commit doesn't build, and UsageError when the
-        good one doesn't meet the expectation.
+        Raises BuildError if the good commit or the bad commit does not build. Raises UsageError if
+        the good commit does not meet the ``--expect`` condition.
         """
         options, bench = self.options, self.bench
         good, bad = case.document.request.commits

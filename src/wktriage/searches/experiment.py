@@ -1,4 +1,4 @@
-"""Tests one hypothesis of the user's, or the one that a verdict proposes."""
+"""Tests one hypothesis, which is either defined by the user or proposed by a verdict."""
 
 from __future__ import annotations
 
@@ -33,7 +33,11 @@ class ExperimentSearch(Search[Options]):
     """The number of the current experiment within its case, starting at 1."""
 
     def begin(self, *, dry: bool) -> Case | None:
-        """Register the experiment, and return its case. Raises UsageError or BuildError."""
+        """Register or extend the experiment, and return its case.
+
+        If ``dry`` is true, nothing is saved and None is returned. Raises UsageError if the
+        experiment is not allowed, and BuildError if the code under test does not build.
+        """
         if self.options.extend is not None:
             return None if dry else self._extended(self.options.extend)
         if dry:

@@ -1,6 +1,7 @@
-"""Measures the cost per message of many commits, and finds those that changed it.
+"""Measures the cost per message across many commits, and finds the commits that changed it.
 
-Each revision is compared with the one before, side by side. Later calls only compare what is new.
+Each revision is compared with the previous revision. The results are saved, so running the command
+again only performs the missing comparisons.
 """
 
 from __future__ import annotations

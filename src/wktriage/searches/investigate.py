@@ -1,7 +1,7 @@
-"""Finds the cause of a failure with a run, a repeat, and then one experiment after another.
+"""Finds the cause of a failure by reproducing the failure and then running experiments.
 
-If the verdict names a call site, that is tested first. The next step depends only on the
-trials in the case.
+If the verdict blames a call site, that call site is tested first. All progress is stored in the
+case, so an interrupted investigation can be resumed.
 """
 
 from __future__ import annotations
@@ -83,7 +83,10 @@ class Options(search.ComparisonOptions, frozen=True):
 
     @property
     def changes(self) -> tuple[str, ...]:
-        """What may be changed. Raises UsageError for anything else."""
+        """The kinds of change that ``--may-change`` allows, in the order in which they are tried.
+
+        Raises UsageError if the option contains an unknown name.
+        """
         names = [name.strip() for name in self.may_change.split(",") if name.strip()]
         for name in names:
             require_known(name, MAY_CHANGE, "may_change does not accept")
@@ -130,7 +133,7 @@ class Investigate(Search[Options]):
     EXIT_CODES = {"isolated": 0, "healthy": 0, "nothing_left": 3, "refuted": 3}
 
     def __init__(self, options: Options, *rest: Any) -> None:
-        """Continue a case with its earlier options. Raises UsageError for invalid ones."""
+        """Merge in the saved options if a case is resumed. Raises UsageError for a bad option."""
         if options.case is not None:
             options = options.after(Case.load(options.cases, options.case).document.request.asked)
         super().__init__(options, *rest)
@@ -228,7 +231,7 @@ class Investigate(Search[Options]):
         return self._in_time(case, control, self._experiment(case, control))
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs of the deciding test. They must be valid for the answer to count."""
+        """Return the runs that the answer is based on, so that their validity can be checked."""
         document = case.document
         if answer.outcome == "healthy":
             return document.series(REPEAT).runs or document.series(FIRST).runs

@@ -95,9 +95,10 @@ class Regress(Search[Options]):
         return self.open_case(subject, question, dry=dry)
 
     def step(self, case: Case) -> Plan | Answer:
-        """Return the next pair of runs, or the answer.
+        """Return a ``Plan`` if the comparison needs more runs, or the ``Answer`` if it is done.
 
-        Raises BuildError, after writing the comment for the pull request that says so.
+        If a revision does not build, the failure is written to the pull request comment and
+        BuildError is raised.
         """
         base, head = case.document.request.commits
 
@@ -130,7 +131,10 @@ class Regress(Search[Options]):
         return answer
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs of head, which must be valid. The runs of base may fail."""
+        """Return the runs of the head revision, which must be valid for the check to pass.
+
+        The runs of the base revision are allowed to fail.
+        """
         return case.document.counted.counted_runs(Side.TREATMENT)
 
     def _measures_noise(self, base: str, head: str) -> bool:

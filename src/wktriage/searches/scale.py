@@ -57,7 +57,7 @@ class Options(search.Options, frozen=True):
 
     @property
     def planned(self) -> tuple[int, ...]:
-        """The sizes to try, the smallest first. Raises UsageError for invalid ones."""
+        """The workload sizes in ascending order. Raises UsageError if ``--sizes`` is invalid."""
         dimension = DIMENSIONS[self.along or DEFAULT]
         if self.sizes is None:
             return dimension.sizes
@@ -137,7 +137,7 @@ class Scale(Search[Options]):
         )
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs that the fit used, without those of sizes that failed."""
+        """Return the runs that were used to fit the growth curves. Failed sizes are omitted."""
         growth = case.document.growth
         return self._ladder(case).fitted(growth.fit.sizes) if growth else case.document.counted.runs
 

@@ -1,4 +1,8 @@
-"""Verifies a fix: its regression test, a comparison with the base, and three scenarios."""
+"""Verifies that a code change fixes the problem of a case.
+
+The regression test must pass with the fix. The fixed build is then compared with the unfixed build.
+Finally, the fixed build must be healthy in up to three scenarios.
+"""
 
 from __future__ import annotations
 
@@ -107,7 +111,7 @@ class VerifyFix(Search[Options]):
         return case
 
     def step(self, case: Case) -> Plan | Answer:
-        """Return the next trial that verifies the fix, or the answer.
+        """Return a ``Plan`` if the verification needs more runs, or the ``Answer`` if it is done.
 
         The verification ends as soon as a check fails. Raises BuildError if a revision does not
         build.
@@ -154,7 +158,10 @@ class VerifyFix(Search[Options]):
         return replace(improved, why=why, next=(then,), command=record)
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs of the fix, which must be valid. The runs of its base may fail."""
+        """Return the runs of the fixed build, which must be valid for the fix to be accepted.
+
+        The runs of the unfixed build are allowed to fail.
+        """
         fix = self._refs(case)[2]
         compared = {each.series for each in case.document.comparisons}
         return (
@@ -165,7 +172,7 @@ class VerifyFix(Search[Options]):
         )
 
     def keep(self, case: Case, answer: Answer | None) -> None:
-        """Save the answer as the case's verification, and keep the investigation's answer."""
+        """Save the verification result in the case, separately from the investigation's result."""
         case.save(verification=answer)
 
     def _refs(self, case: Case) -> tuple[TestRun, str, str]:

@@ -1,6 +1,7 @@
-"""Builds a git ref with the user's command, in a git worktree.
+"""Builds a WuKongIM commit by running the user's build command.
 
-The user's checkout is not touched. The same commit and command are built only once.
+The build runs in a temporary git worktree, so the user's checkout is not modified. The result is
+cached and reused for the same commit and command.
 """
 
 from __future__ import annotations
@@ -35,17 +36,20 @@ _SHOWN_BYTES = 300
 
 
 class BuildError(UsageError):
-    """A ref could not be built. Has its commit and the end of the command's output."""
+    """Raised when a WuKongIM commit cannot be built.
+
+    ``commit`` is the commit hash, and ``output`` is the last part of the build command's output.
+    """
 
     def __init__(self, text: str, commit: str, output: bytes) -> None:
-        """Take the message, the commit and the output."""
+        """Store the error message, the hash of the failed commit and the build output."""
         super().__init__(text)
         self.commit = commit
         self.output = output
 
 
 def there(code: Code, driver: Driver) -> bool:
-    """Return whether the ref is built already."""
+    """Return whether a cached build of ``code`` exists and the driver can run it."""
     return Path(code.directory).is_dir() and driver.unbuilt(code) is None
 
 
@@ -55,12 +59,24 @@ def build(
     say: Callable[[str], None] = lambda _: None,
     seconds: float = TIMEOUT_SECONDS,
 ) -> bytes:
-    """Build the ref, unless it is built already. Return the end of the redacted output.
+    """Build a WuKongIM commit, or reuse the cached build if one exists.
 
-    The command is run by ``sh -c`` in the worktree, for at most ``seconds``. Its environment has
-    ``WK_BUILD_REF``, ``WK_BUILD_COMMIT``, ``WK_BUILD_WORKTREE``, ``WK_BUILD_IMAGE`` and
-    ``WK_BUILD_DIRECTORY``; ``GOFLAGS`` asks for counters, if they are wanted. Raises BuildError
-    when it fails, takes too long, or doesn't produce what the driver needs.
+    The user's build command runs with ``sh -c`` in a temporary git worktree. It receives the
+    environment variables ``WK_BUILD_REF``, ``WK_BUILD_COMMIT``, ``WK_BUILD_WORKTREE``,
+    ``WK_BUILD_IMAGE`` and ``WK_BUILD_DIRECTORY``. If ``code.counters`` is true, Go's coverage flags
+    are added to ``GOFLAGS``.
+
+    Args:
+        code: The commit and the build command.
+        driver: The driver that will run the build.
+        say: A callback for progress messages.
+        seconds: The timeout for the build command.
+
+    Returns:
+        The last part of the command's output, with secrets redacted.
+
+    Raises:
+        BuildError: The command failed, timed out, or did not produce the required image or files.
     """
     final = Path(code.directory)
     if there(code, driver):

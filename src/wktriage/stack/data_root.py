@@ -1,4 +1,7 @@
-"""The harness's data root on the controller. Uses the same code as on other hosts."""
+"""Validates and empties the directory that holds the nodes' data on the local machine.
+
+The functions wrap ``wkhost.wk_data_root`` and convert its exceptions to wktriage's error types.
+"""
 
 from __future__ import annotations
 
@@ -15,5 +18,8 @@ RemoveAsRoot = Callable[[str, list[str]], object]
 
 
 def measured_mode(total: int | None) -> str | None:
-    """Return the mode for this size of the data directories: clean, accumulated, None (unknown)."""
+    """Return "clean" if the nodes start without data, or "accumulated" if they have data.
+
+    ``total`` is the size of the data in bytes. If the size is None (unknown), the result is None.
+    """
     return None if total is None else "clean" if total == 0 else "accumulated"

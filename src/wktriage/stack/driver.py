@@ -1,4 +1,7 @@
-"""The interface of all drivers. Code outside this package never asks which driver is used."""
+"""Defines the interface for drivers, which provide the WuKongIM cluster for a run.
+
+Code outside this package should use this interface instead of checking for a specific driver.
+"""
 
 from __future__ import annotations
 
@@ -29,15 +32,16 @@ UNDECLARED = (
 
 @dataclass(frozen=True)
 class Site:
-    """Where the stack of a run is, and what is known about its hosts.
+    """The information about hosts and configuration that the playbook passes to a driver.
 
-    ``work_dir`` is the run's work directory on the controller. ``hosts`` lists inventory names.
-    ``sim_env`` contains the simulator's environment variables. ``reports`` maps each host to the
-    results of its Ansible modules.
-
-    ``templates`` contains the text of the user's templates for the Compose override and the preset.
-    ``sources`` maps ``node`` and ``sim`` to their configuration templates, so that a verdict can
-    say which file to correct.
+    Attributes:
+        work_dir: The run's working directory on the Ansible controller.
+        hosts: The inventory names of the cluster's hosts.
+        sim_env: The environment variables of the load simulator.
+        reports: The results of the Ansible modules, keyed by host name.
+        templates: The text of the user's templates for Compose and for the simulator.
+        sources: The paths of the configuration templates, under the keys ``node`` and ``sim``. A
+            verdict uses these paths to tell the user which file to fix.
     """
 
     work_dir: Path
@@ -48,7 +52,7 @@ class Site:
     sources: Mapping[str, str] = field(default_factory=dict)
 
     def config(self, process: str) -> Path:
-        """Return the controller's copy of the configuration that a role wrote for a process."""
+        """Return the path of the local copy of a node's or simulator's configuration file."""
         return self.work_dir / "config" / process
 
     def config_sha256(self, settings: Mapping[str, Mapping[str, Any]]) -> str:
@@ -68,20 +72,24 @@ class Site:
 
 @dataclass
 class Findings:
-    """Results of the preflight checks: errors stop the run, and warnings are shown."""
+    """Collects the errors and warnings from the checks that precede a run.
+
+    An error prevents the run. A warning is only shown to the user.
+    """
 
     errors: list[TriageError] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     _of_hosts: dict[tuple[type, str], list[str]] = field(default_factory=dict)
 
     def add(self, host: str, found: TriageError | str) -> None:
-        """Add an error or a warning for a host. Identical messages are later merged into a line."""
+        """Record a problem on a host. Pass an exception for an error, or a string for a warning."""
         self._of_hosts.setdefault((type(found), str(found)), []).append(host)
 
     def settle(self) -> None:
-        """Move the messages of all hosts into ``errors`` and ``warnings``.
+        """Merge the problems from all hosts, and raise an exception if any of them is an error.
 
-        If there are any errors, a single exception is raised that lists all of them.
+        The problems are added to ``errors`` and ``warnings``. Hosts that have the same problem
+        share one message. The exception lists all errors.
         """
         for (kind, text), hosts in self._of_hosts.items():
             message = f"{', '.join(hosts)}: {text}"
@@ -123,7 +131,10 @@ def write_topology(
     workers: Iterable[Worker] = (),
     detected: Detected | None = None,
 ) -> None:
-    """Write topology.json; ``data_root`` is None if the harness doesn't manage the data."""
+    """Write topology.json, which lists the cluster's processes and how to reach them.
+
+    Pass None as ``data_root`` if wktriage does not manage the nodes' data.
+    """
     Topology(
         driver=request.driver,
         project=request.project,
@@ -139,10 +150,10 @@ def write_topology(
 
 
 class Driver(ABC):
-    """A way to run a cluster. Methods that aren't abstract have defaults that suit most drivers.
+    """Base class for the ways to provide a cluster, such as Docker Compose or plain processes.
 
-    A driver runs on the controller. Whatever happens to a host is done by its tasks in
-    ``roles/stack/tasks``, with the variables from :meth:`place`.
+    Driver methods run on the Ansible controller. Changes to the hosts are made by the Ansible tasks
+    in ``roles/stack/tasks``, which get their variables from :meth:`place`.
     """
 
     name: str
@@ -174,7 +185,10 @@ class Driver(ABC):
 
     @abstractmethod
     def check_request(self, asked: RequestBuilder) -> Request:
-        """Return the checked request. Raises UsageError for the first invalid value."""
+        """Validate the user's options and return them as a request.
+
+        Raises UsageError for the first invalid option.
+        """
 
     @abstractmethod
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
@@ -182,21 +196,31 @@ class Driver(ABC):
 
     @abstractmethod
     def create(self, request: Request, site: Site) -> dict[str, Any]:
-        """Write topology.json for the stack that the tasks have created; return its facts."""
+        """Write topology.json after the Ansible tasks have created the cluster.
+
+        Returns the result of :meth:`identify`, plus any details that are only known after creation.
+        """
 
     @abstractmethod
     def remove(self, project: str, runs_dir: Path) -> bool:
-        """Stop and remove what runs on this machine; return whether there was anything.
+        """Stop and remove the cluster on this machine, but keep the nodes' data.
 
-        Data is kept. Takes no request, since the run may have been killed.
+        Returns whether there was a cluster to remove. This method needs no request, so it can also
+        clean up after a run that was killed.
         """
 
     def start(self, request: Request) -> bool:
-        """Start a stack that has no tasks on hosts; return whether anything was started."""
+        """Start the cluster directly, and return whether anything was started.
+
+        The default does nothing, because most drivers start their cluster with Ansible tasks.
+        """
         return False
 
     def describe_code(self, request: Request) -> str | None:
-        """Say which code the nodes will run; None if this driver starts none."""
+        """Return a phrase that names the WuKongIM build to run, such as "release 3.0.0".
+
+        Returns None if there is no build to name, as with a cluster that is already running.
+        """
         code = request.code
         if request.release:
             return f"release {request.release.name}"
@@ -207,57 +231,71 @@ class Driver(ABC):
         return []
 
     def peers(self, request: Request) -> list[str]:
-        """Return the ``address:port`` at which hosts must reach each other."""
+        """Return the ``address:port`` endpoints for testing connectivity between the hosts."""
         return []
 
     def docker(self, request: Request) -> dict[str, str | None]:
-        """Return ``project`` and ``image`` if the hosts need Docker."""
+        """Return a dict with the Compose ``project`` and ``image``, or {} if Docker is not used."""
         return {}
 
     def preflight(  # noqa: B027 (optional)
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
     ) -> None:
-        """Check the requirements of this driver.
+        """Add an error to ``findings`` for each requirement of this driver that is not met.
 
-        ``probes`` has the result of module wk_host_probe for each host that answered. Raises
-        InfraError if no check is possible.
+        ``probes`` maps each reachable host to its result from the ``wk_host_probe`` module. Raises
+        InfraError if the checks cannot be performed.
         """
 
     def inspection(self, request: Request, host: str) -> dict[str, Any] | None:
-        """Return the arguments of module wk_inspect for a host; None if it need not be asked."""
+        """Return the arguments for the ``wk_inspect`` Ansible module, or None to skip the host.
+
+        The arguments list the WuKongIM binaries and data directories to inspect.
+        """
         return None
 
     def detect(self, request: Request, site: Site) -> Detected | None:
-        """Return which WuKongIM the stack runs, given wk_inspect's reports; None if unknown."""
+        """Return the cluster's WuKongIM version and capabilities, or None if they are unknown."""
         return None
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for the driver's task file; empty if hosts have nothing to do."""
+        """Return the variables that this driver's Ansible tasks need to create the cluster.
+
+        The dict is empty if the driver does not set up anything on the hosts.
+        """
         return {}
 
     def opens_window_at_once(self, request: Request) -> bool:
-        """Return whether the measurement window opens as soon as the warm-up ends.
+        """Return whether the measurement starts as soon as the warm-up ends.
 
-        Otherwise, the window opens when the load's message counters first change, which takes the
-        simulator 10 s. An attached cluster has no warm-up, so the result is False. It is also False
-        for a simulator run with Go coverage counters. They cover the whole life of a node, so these
-        10 s are still measured.
+        If the result is False, the measurement waits for the load simulator's next counter update,
+        which takes up to 10 seconds. The result is False in two cases:
+
+        - The cluster was already running, so there is no warm-up.
+        - The run uses the simulator and Go coverage counters. These counters cover a node's whole
+          lifetime, so the extra seconds are not wasted.
         """
         return not self.attached and (request.load is not None or not request.counters)
 
     def recording(self, request: Request) -> Path | None:
-        """Return the bundle that a run would play again; None if it is a real run."""
+        """Return the directory of the recorded run to replay, or None for a real cluster."""
         return None
 
     def own_baseline(self, request: Request) -> Path | None:
-        """Return the bundle of the baseline that comes with the stack, if any."""
+        """Return the directory of a prerecorded baseline run, or None if the driver has none."""
         return None
 
     def snapshot(self, request: Request, name: str) -> dict[str, Any]:
-        """Save a copy of the data under a name; return its ``name``, ``sha256`` and ``bytes``.
+        """Save a copy of the nodes' data, so that later runs can start from the same state.
 
-        Runs with this name as ``data_snapshot`` start from it. Raises UsageError if the stack
-        doesn't support snapshots or is running, or if there is no data or no space for a copy.
+        To use the copy, a run sets its ``data_snapshot`` option to ``name``.
+
+        Returns:
+            A dict with the snapshot's ``name``, ``sha256`` and size in ``bytes``.
+
+        Raises:
+            UsageError: The driver does not support snapshots, the cluster is running, there is no
+                data, or the copy does not fit on the disk.
         """
         raise UsageError(
             f"driver {self.name} doesn't support snapshots of data: use the compose driver or a "
@@ -269,9 +307,10 @@ class Driver(ABC):
         return "this driver can't run builds"
 
     def recall(self, original: Bundle, inputs: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the driver-specific extra vars for a run with these fingerprint inputs.
+        """Return the extra vars that this driver needs to repeat an earlier run.
 
-        ``original`` is the bundle of the run to repeat or vary. Raises UsageError if the stack does
-        not support the run.
+        ``original`` is the bundle of the earlier run. ``inputs`` contains the settings for the new
+        run, which can differ from the original. Raises UsageError if the driver cannot run with
+        these settings.
         """
         return {}

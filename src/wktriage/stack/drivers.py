@@ -1,4 +1,7 @@
-"""Finds drivers: each subpackage with a module ``driver``."""
+"""Looks up drivers by name.
+
+Every subpackage of ``wktriage.stack`` that contains a ``driver.py`` file is a driver.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +27,7 @@ def exists(name: str | None) -> bool:
 
 
 def named(name: str | None) -> Driver:
-    """Return a driver by name. Raises UsageError with the valid names for an unknown one."""
+    """Return the driver with the given name. Raises UsageError if there is no such driver."""
     if not exists(name):
         raise UsageError(
             f"the inventory sets stack_driver to {name!r}: it must be one of "
@@ -44,10 +47,12 @@ def check_request(
     only_check: bool = False,
     hosts: Iterable[StackHost] = (),
 ) -> Request:
-    """Check a request before anything starts; see :class:`RequestBuilder`.
+    """Validate the user's options with the named driver, and return them as a request.
 
-    ``raw`` has the known extra vars; ``driver``, ``benchmark_host`` and ``hosts`` come from the
-    inventory. Raises UsageError for the first invalid value.
+    ``raw`` contains the user's options. The arguments ``driver``, ``benchmark_host`` and ``hosts``
+    come from the inventory. See :class:`RequestBuilder` for the other arguments.
+
+    Raises UsageError for the first invalid option.
     """
     asked = RequestBuilder(given(raw), root, benchmark_host, needs_stack, tuple(hosts), only_check)
     if needs_stack and named_release(asked.values) and not named(driver).runs_releases:

@@ -1,6 +1,7 @@
-"""Stops, kills, pauses and disconnects members of a stack, and checks that this took effect.
+"""Injects faults by stopping, killing, pausing or disconnecting a cluster's processes.
 
-Role ``faults`` and the fault lab in ``tools/lab`` both use this module.
+After injecting a fault, the module verifies that each node is in the expected state. The ``faults``
+Ansible role and the tools in ``tools/lab`` both use this module.
 """
 
 from __future__ import annotations
@@ -47,16 +48,21 @@ _NETWORKS = "{{range $name, $_ := .NetworkSettings.Networks}}{{$name}} {{end}}"
 
 
 class Host:
-    """Acts on the members of a stack that run on one host. Methods raise InfraError."""
+    """Injects faults into the nodes and the load simulator on one host.
+
+    The callback ``run`` executes a command on that host and returns its output. It must raise
+    InfraError if the command fails.
+    """
 
     def __init__(self, run: Run) -> None:
         self._run = run
         self._left_networks: dict[str, list[str]] = {}
 
     def state(self, member: Member) -> tuple[str, str]:
-        """Return a member's state, and a value that changes each time it starts.
+        """Return ``(state, start_id)`` for a node or load simulator.
 
-        The state is running, paused, exited, disconnected, or another status of a container.
+        ``state`` is "running", "paused", "exited", "disconnected" or another Docker status.
+        ``start_id`` is the PID or the container's start time, so it changes with every restart.
         """
         is_container = member.handle.kind == "container"
         command = _inspect(member, _STATE) if is_container else member.verbs["state"]
@@ -66,10 +72,10 @@ class Host:
         return state, started
 
     def act(self, verb: str, members: Sequence[Member]) -> None:
-        """Apply a verb to all members at the same time.
+        """Run an operation on several nodes or simulators at the same time.
 
-        ``verb`` names a command in the topology, such as ``stop``. Containers also support
-        ``disconnect`` and ``reconnect``.
+        ``verb`` names the operation, such as ``stop``, ``kill`` or ``pause``. Containers also
+        support ``disconnect`` and ``reconnect``. Raises InfraError if the operation fails.
         """
         commands = [command for member in members for command in self._commands(verb, member)]
         if len(commands) == 1:
@@ -81,9 +87,13 @@ class Host:
     def inject(
         self, fault: FaultKind, nodes: Sequence[Node], seconds: float
     ) -> Iterator[FaultEvent]:
-        """Inject a fault, and heal it after ``seconds``. Yield each step when it is complete.
+        """Inject a fault into the nodes, wait for the given time, and then undo the fault.
 
-        A step that fails is yielded as not effective. The fault is healed in that case as well.
+        One event is yielded after the injection and another after undoing it. The ``kill`` fault is
+        permanent, so it has only the first event.
+
+        If a step fails, its event has ``effective`` set to False. A failed injection is undone
+        immediately, because it might have affected some of the nodes.
         """
         inject, heal = VERBS[fault]
         injected = self._step("inject", inject, nodes)

@@ -1,6 +1,7 @@
-"""Converts the errors of the shared Ansible module code into wktriage's error types.
+"""Converts exceptions from the ``wkhost`` package into wktriage's error types.
 
-Package ``wkhost`` is ``plugins/module_utils``: a link in a checkout, a copy in the wheel.
+``wkhost`` contains the code that wktriage shares with its Ansible modules. In a source checkout,
+the package is a symbolic link to ``plugins/module_utils``. The wheel contains a copy.
 """
 
 from __future__ import annotations
@@ -14,7 +15,10 @@ from wktriage.core.errors import InfraError, UsageError
 
 @contextmanager
 def as_our_errors() -> Iterator[None]:
-    """Raise UsageError for a data root that must not be used, InfraError for what has failed."""
+    """Convert ``wkhost`` exceptions inside the ``with`` block to wktriage's error types.
+
+    DataRootError becomes UsageError. DockerError and ProcessError become InfraError.
+    """
     try:
         yield
     except wk_data_root.DataRootError as exc:

@@ -1,7 +1,7 @@
-"""Caches the programs of WuKongIM's releases on the controller, one directory per platform.
+"""Caches the binaries of official WuKongIM releases on the Ansible controller.
 
-Role stack downloads and verifies an archive with Ansible's ``get_url``. The programs then reach
-the hosts like any other binaries, so the hosts need no access to the internet.
+The ``stack`` role downloads and verifies one archive per platform with Ansible's ``get_url``. The
+binaries are then copied from the controller, so the hosts do not need internet access.
 """
 
 from __future__ import annotations
@@ -23,10 +23,13 @@ from wktriage.request.code import RELEASE, RELEASE_URL, Code
 
 
 def download(release: Code, system: Sequence[str]) -> dict[str, str]:
-    """Return ``url``, ``checksums`` and ``dest`` of a host's archive; empty if we have it already.
+    """Return the parameters for downloading a WuKongIM release, or {} if it is already on disk.
 
-    ``system`` is the host's operating system and processor, as ``uname`` names them. Raises
-    UsageError if WuKongIM publishes no archive for it.
+    ``system`` is the host's platform as reported by ``uname``, such as ``("Linux", "x86_64")``. The
+    result contains the archive's ``url``, the URL of its ``checksums``, and the local path
+    ``dest``.
+
+    Raises UsageError if WuKongIM publishes no archive for that platform.
     """
     archive = _archive(release, system)
     if archive.exists():
@@ -41,7 +44,11 @@ def download(release: Code, system: Sequence[str]) -> dict[str, str]:
 
 
 def check_download(release: Code, result: Mapping[str, Any]) -> None:
-    """Raise UsageError or InfraError, with a remedy, if a call of ``get_url`` left no archive."""
+    """Raise an error if Ansible's ``get_url`` task failed to download a release archive.
+
+    The error is a UsageError if the release does not exist. A network failure or a checksum
+    mismatch raises InfraError.
+    """
     asked = result[result["ansible_loop_var"]]
     if Path(asked["dest"]).exists():
         return
@@ -63,10 +70,10 @@ def check_download(release: Code, result: Mapping[str, Any]) -> None:
 
 
 def unpacked(release: Code, system: Sequence[str]) -> Path:
-    """Return the directory with a release's programs for a host; unpack them if necessary.
+    """Unpack a WuKongIM release if necessary, and return the directory with its binaries.
 
-    Raises UsageError if the archive is damaged, too large, has no server, or is for another
-    platform.
+    ``system`` is the host's platform, such as ``("Linux", "x86_64")``. Raises UsageError if the
+    archive is damaged, is too large, lacks the server binary, or is for another platform.
     """
     archive, platform = _archive(release, system), versions.release_platform(*system)
     directory = Path(release.directory) / platform

@@ -1,4 +1,4 @@
-"""What modules report from the stack's hosts."""
+"""Data types for the results that wktriage's Ansible modules return from each host."""
 
 from __future__ import annotations
 
@@ -13,7 +13,11 @@ GATEWAY_PORT = 5100
 
 
 class PublishedPort(Declared, frozen=True):
-    """The ``address`` and ``port`` on the host for a container's ``target``, such as 5001/tcp."""
+    """A container port that Docker publishes on the host.
+
+    ``target`` is the container port, such as "5001/tcp". ``address`` and ``port`` are the host side
+    of the mapping.
+    """
 
     target: str
     address: str
@@ -21,7 +25,10 @@ class PublishedPort(Declared, frozen=True):
 
 
 class Container(Declared, frozen=True):
-    """A container with its Compose project and service; ``ours`` if the harness created it."""
+    """The identity and published ports of a Docker container.
+
+    ``ours`` is true if wktriage created the container.
+    """
 
     id: str
     name: str
@@ -31,7 +38,7 @@ class Container(Declared, frozen=True):
     ports: tuple[PublishedPort, ...]
 
     def url(self, port: int) -> str | None:
-        """Return the URL at which one of its ports is published on its host, or None."""
+        """Return the host's URL for a container port, or None if the port is not published."""
         for published in self.ports:
             if published.target == f"{port}/tcp":
                 everywhere = published.address in {"", "0.0.0.0", "::"}  # noqa: S104 (never bound)
@@ -39,12 +46,19 @@ class Container(Declared, frozen=True):
         return None
 
     def as_node(self, number: int, host: str, url: str, data: str | None, logs: str | None) -> Node:
-        """Return this container as a topology node. ``data`` and ``logs`` are host paths."""
+        """Return the topology.json entry for the WuKongIM node that runs in this container.
+
+        ``number`` is the node ID, and ``url`` is the address of the node's API. ``data`` and
+        ``logs`` are the node's data and log directories on the host.
+        """
         verbs = container_verbs(self.id)
         return Node(self.service, number, host, url, self._handle(), data, logs, verbs)
 
     def as_sim(self, host: str, url: str) -> Sim:
-        """Return this container as the topology's simulator. ``url`` is the address of its API."""
+        """Return the topology.json entry for the load simulator that runs in this container.
+
+        ``url`` is the base URL of the simulator's API.
+        """
         verbs = container_verbs(self.id)
         return Sim(self.service, host, f"{url}/status", self._handle(), verbs=verbs)
 
@@ -55,7 +69,7 @@ class Container(Declared, frozen=True):
 
 
 class DockerProbe(Declared, frozen=True):
-    """What wk_host_probe found out about Docker."""
+    """The state of Docker on a host, as reported by the ``wk_host_probe`` Ansible module."""
 
     problem: str | None = None
     image_missing: bool = False
@@ -63,12 +77,14 @@ class DockerProbe(Declared, frozen=True):
 
 
 class HostReport(Declared, frozen=True):
-    """The combined reports of wk_inspect, and of wk_compose or wk_processes, on one host.
+    """The combined results of the Ansible modules that inspect and set up one host.
 
-    ``programs`` describes binaries by path, ``known_programs`` by image id and path; None means
-    that there is no such file. ``data_formats`` has the format of each data directory, if known.
-    ``platform`` is the operating system and the processor, as ``uname`` names them.
-    ``entrypoints`` describes the binaries that the created containers really run.
+    Attributes:
+        data_formats: The format version of each data directory, or None if it is unknown.
+        platform: The operating system and CPU architecture, such as ``("Linux", "x86_64")``.
+        programs: The inspected binaries, keyed by path. A missing file has the value None.
+        entrypoints: The binaries that the containers actually run, keyed by path.
+        known_programs: A cache of inspected binaries, keyed by image ID and path.
     """
 
     data_bytes_at_start: int | None = None

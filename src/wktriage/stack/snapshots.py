@@ -1,7 +1,7 @@
-"""Named snapshots of a data root, so that several runs can start from the same data.
+"""Saves and restores copies of the nodes' data, so that several runs can start from the same state.
 
-``<data root>-snapshots/<name>/`` has the nodes' directories and ``snapshot.json``. Restoring one
-deletes the current data, so it is only done in a data root with the harness's marker.
+Each snapshot is stored in ``<data root>-snapshots/<name>/``. Restoring a snapshot deletes the
+current data, so it is only allowed in a data directory that wktriage owns.
 """
 
 from __future__ import annotations
@@ -29,15 +29,18 @@ _BLOCK = 1024 * 1024
 
 
 def directory(data_root: Path) -> Path:
-    """Return the snapshot directory. It is outside the data root, which mode `clean` empties."""
+    """Return the directory that holds the snapshots of ``data_root``.
+
+    The snapshots are stored outside the data root, because a clean run empties the data root.
+    """
     return data_root.with_name(f"{data_root.name}-snapshots")
 
 
 def take(data_root: Path, nodes: Sequence[str], name: str) -> dict[str, Any]:
-    """Take a snapshot of the nodes' data, or use an existing one with this name.
+    """Copy the nodes' data to a named snapshot, unless that snapshot already exists.
 
-    Returns its name, sha256 and bytes. Raises UsageError if there is no data, or if it is too
-    large, does not fit on the disk or can't be read.
+    Returns a dict with the snapshot's ``name``, ``sha256`` and size in ``bytes``. Raises UsageError
+    if the data is missing, unreadable or too large to copy.
     """
     kept = directory(data_root) / _checked(name)
     if (known := read_object(kept / FACTS)) is not None:
@@ -62,9 +65,10 @@ def take(data_root: Path, nodes: Sequence[str], name: str) -> dict[str, Any]:
 def restore(
     data_root: Path, nodes: Sequence[str], name: str, *, as_root: roots.RemoveAsRoot | None
 ) -> dict[str, Any]:
-    """Replace the data in a data root with a snapshot; return the contents of its snapshot.json.
+    """Replace the nodes' data with a snapshot, and return its name, checksum and size.
 
-    Raises UsageError if there is no such snapshot, it was changed, or it does not fit on the disk.
+    The callback ``as_root`` deletes old files that the current user has no permission to delete.
+    Raises UsageError if the snapshot is missing, has been modified, or does not fit on the disk.
     """
     kept = directory(data_root) / _checked(name)
     facts = read_object(kept / FACTS)

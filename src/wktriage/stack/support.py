@@ -1,4 +1,4 @@
-"""Tells the user which WuKongIM was detected, and whether it can use the existing data."""
+"""Describes the detected WuKongIM version and verifies that it can read the existing data."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ _ANSWERS = {True: "yes", False: "no", None: "unknown"}
 
 
 def lines(detected: Detected) -> Iterator[str]:
-    """Yield the lines with which ``wktriage check`` describes a version."""
+    """Yield the lines of a table that shows the detected WuKongIM version and its capabilities.
+
+    ``wktriage check`` prints this table.
+    """
     rows = {"version": detected.version or "not reported"}
     if detected.generator:
         rows["load generator"] = " ".join(detected.generator.command)
@@ -25,7 +28,7 @@ def lines(detected: Detected) -> Iterator[str]:
 
 
 def check_data(detected: Detected, reports: Mapping[str, HostReport]) -> None:
-    """Raise UsageError, naming both formats, if a host has data that the server can't use."""
+    """Raise UsageError if a host has data in a format that this WuKongIM version cannot read."""
     for host, report in reports.items():
         for directory, found in report.data_formats.items():
             if found is not None and detected.rejects_data(found):

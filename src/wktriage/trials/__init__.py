@@ -1,5 +1,6 @@
-"""Plans and evaluates the trials of all searches. A trial is one run, or two parallel runs.
+"""Plans and evaluates trials for commands such as ``regress`` and ``bisect``.
 
-``engine`` schedules, checks and records trials. ``designs`` says which trials answer a question,
-and ``decisions`` what their values mean.
+A trial is one run, or two parallel runs. The ``designs`` package chooses the trials that answer a
+question. The ``engine`` module schedules and records the trials. The ``decisions`` package applies
+statistical tests to the results.
 """

@@ -1,4 +1,4 @@
-"""Attributes a measured change to functions, and writes the pull request comment into the case."""
+"""Finds the functions that caused a measured change, and writes a pull request comment."""
 
 from __future__ import annotations
 
@@ -35,11 +35,17 @@ def publish(
     rows: Sequence[SignalChange],
     runs_dir: Path,
 ) -> tuple[SignalChange, ...]:
-    """Write the pull request comment, its JSON version and the HTML report of differences.
+    """Write the result of a comparison as a pull request comment, a JSON file and an HTML report.
 
-    Returns ``rows``, with the responsible functions added to the signals that changed. ``method``
-    describes how the comparison was made. If ``pairs`` is empty, no profile is read. Raises
-    TamperedError for an edited bundle.
+    ``method`` is a sentence that explains how the comparison was made. ``rows`` has one entry for
+    each compared signal. The profiles of the runs in ``pairs`` are used to find the functions that
+    caused each change.
+
+    Returns:
+        A copy of ``rows`` in which each changed signal lists the responsible functions.
+
+    Raises:
+        TamperedError: The files of a run were edited.
     """
     last = None
     explained = [row for row in rows if row.change in MOVED]
@@ -59,9 +65,11 @@ def publish(
 
 
 def record_waits(case: Case, series: str, runs_dir: Path) -> None:
-    """Compare the traces of each new pair of a series, and store the result with the head's run.
+    """Find the call sites whose wait time differs between the base run and the head run.
 
-    Raises TamperedError for an edited bundle.
+    The execution traces are compared for each pair of runs that has not been analyzed yet. The
+    result is saved in the case, in the ``waits`` field of the head run. Raises TamperedError if the
+    files of a run were edited.
     """
     for base, head in case.document.series(series).pairs:
         if head.waits is None:
@@ -72,9 +80,10 @@ def record_waits(case: Case, series: str, runs_dir: Path) -> None:
 
 
 def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
-    """Return interim results that name the functions whose cost changed in the runs so far.
+    """Return progress messages that name the functions whose cost appears to have changed.
 
-    Raises TamperedError for an edited bundle.
+    The messages are marked as unconfirmed, because the comparison is still running. Raises
+    TamperedError if the files of a run were edited.
     """
     found = _compared(pairs, runs_dir).changes if pairs else []
     return tuple(f"unconfirmed result: {text}" for text in _named(found, titled=True))

@@ -34,11 +34,13 @@ SHARED = frozenset({"storage_commit", "host"})
 
 
 def on_second_stack(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a run's extra vars with the project, data root and ports of the second stack.
+    """Adapt a run's extra vars so that its cluster can run in parallel with another cluster.
 
-    If the run names a revision, that revision is built first, because validation needs the
-    binaries. Raises BuildError if the build fails, and UsageError if the run is invalid or cannot
-    run in parallel.
+    The returned copy has a different project name, data directory and ports. If the extra vars name
+    a git revision, that revision is built first, because validating the run requires the binaries.
+
+    Raises BuildError if the build fails. Raises UsageError if the run is invalid or cannot run in
+    parallel.
     """
     if ref := values.get(codes.CODE):
         bench.build(str(ref), counters=bool(values.get("counters")))
@@ -57,9 +59,11 @@ def on_second_stack(bench: Bench, values: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def possible(schedule: Schedule, bench: Bench, mode: str, fault: str | None = None) -> bool:
-    """Return whether two runs in this mode and with this fault may run together.
+    """Return whether the two runs of a comparison are allowed to run in parallel.
 
-    Raises UsageError if they can't, although the user asked for it.
+    Parallel runs require clean clusters that wktriage starts itself, and no injected fault. The
+    schedule "in-turn" disables parallel runs. Raises UsageError if the schedule is "together" but
+    the requirements are not met.
     """
     if fault:
         if schedule == "together":
@@ -75,11 +79,16 @@ def possible(schedule: Schedule, bench: Bench, mode: str, fault: str | None = No
 
 
 def fits_in_parallel(control: SignalSet, component: str, variable: Variable) -> bool:
-    """Return whether two runs like the control can run in parallel without interfering.
+    """Return whether an experiment's control and treatment can share a host without interfering.
 
-    The estimate assumes the full offered rate, which a successful treatment would reach. The load
-    of a changed workload cannot be predicted. ``start_at_once`` is excluded because both loads
-    start together.
+    The host must have enough CPU for two clusters at the full message rate. The CPU usage is
+    estimated from the measurements in ``control``.
+
+    The result is always False in these cases:
+
+    - The suspected component is the disk or the host, which both clusters share.
+    - The experiment changes the workload, so the CPU usage cannot be predicted.
+    - The experiment changes ``start_at_once``. Parallel runs always start their loads together.
     """
     if variable.knob == START_AT_ONCE:
         return False
@@ -90,11 +99,16 @@ def fits_in_parallel(control: SignalSet, component: str, variable: Variable) -> 
 
 
 def fitted(share: float, used: float, busy: float) -> float:
-    """Return the fraction of the workload to use after a calibration pair that ran at ``share``.
+    """Return the fraction of the workload that two parallel clusters should run on this host.
 
-    ``used`` is the CPU share of both stacks, and ``busy`` is that of all programs. The load is only
-    raised if the host has idle CPU, because stacks that are starved by other programs also use
-    little. It is only lowered if the stacks themselves saturate the host.
+    The arguments describe a calibration run. The load is lowered if the clusters themselves
+    saturated the CPU. The load is raised if the clusters used little CPU and the host had CPU to
+    spare.
+
+    Args:
+        share: The fraction of the workload that the calibration run used.
+        used: The fraction of the host's CPU that the two clusters used together.
+        busy: The fraction of the host's CPU that all programs used together.
     """
     if busy > FULL_CPU_SHARE and used > BUSY_CPU_SHARE * busy:
         return share * TARGET_CPU_SHARE / used

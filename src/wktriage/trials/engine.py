@@ -1,7 +1,7 @@
-"""Schedules trials, checks that only the declared input differs, and records them in their case.
+"""Schedules trials, verifies that they ran with the planned inputs, and records them in a case.
 
-A trial is recorded when all its runs have finished. So after an interruption, a search finds the
-same trials as before, and plans the unfinished one again.
+A trial is one run, or two parallel runs. A trial is recorded only after all its runs have finished.
+An interrupted search therefore keeps its finished trials and repeats the unfinished trial.
 """
 
 from __future__ import annotations
@@ -63,12 +63,18 @@ DISTURBED = "disturbed"
 
 @dataclass(frozen=True)
 class Plan:
-    """The next trial of a search: the extra vars of one run, or of two that run side by side.
+    """A description of the next trial, which is either one run or two parallel runs.
 
-    ``left`` is the minimum and maximum number of remaining trials. ``purpose`` helps to decide
-    whether a baseline is needed. ``introduction`` is printed when the series begins, and ``news``
-    contains interim results. If ``reported`` is false, the HTML report is not written until
-    ``wktriage open`` needs it.
+    Attributes:
+        series: The id of the group of trials that this trial belongs to.
+        title: The text for the progress message.
+        runs: The Ansible extra vars for the control run, the treatment run, or both.
+        rules: The conditions that the finished runs are checked against.
+        left: The minimum and the maximum number of remaining trials.
+        purpose: The kind of run, which affects whether a baseline run is required first.
+        introduction: Lines to print before the first trial of the series.
+        reported: Whether to write the HTML report immediately instead of on demand.
+        news: Interim results to print.
     """
 
     series: str
@@ -83,22 +89,31 @@ class Plan:
 
     @classmethod
     def single(cls, series: str, title: str, run: Mapping[str, Any]) -> Plan:
-        """Return the plan of a run that is compared with no other."""
+        """Return a plan for a single run that is not part of a comparison."""
         return cls(series, title, {Side.CONTROL: run})
 
 
 def next_sides(
     series: Series, *, together: bool, order: Iterable[Side] = ALTERNATING
 ) -> list[Side]:
-    """Return the sides of a series' next trial. An excluded trial is repeated in its place."""
+    """Return the sides (control or treatment) that should run in the next trial.
+
+    The list has two sides if ``together`` is true, and one side otherwise. The sides follow the
+    repeating sequence in ``order``. If the previous trial was excluded, its sides are returned
+    again.
+    """
     done = len(series.runs)
     return list(islice(cycle(order), done, done + (2 if together else 1)))
 
 
 def schedule(case: Case, plan: Plan, bench: Bench) -> tuple[Trial, list[dict[str, Any]], str]:
-    """Return the trial of a plan, the extra vars of its runs, and a line of progress.
+    """Prepare the runs that a plan describes.
 
-    Raises UsageError if this stack can't do a run.
+    Returns:
+        A tuple of the new trial, the Ansible extra vars for each run, and a progress message.
+
+    Raises:
+        UsageError: The stack does not support one of the runs.
     """
     snapshot = {"data_snapshot": plan.rules.snapshot.name} if plan.rules.snapshot else {}
     runs = [bench.named({**values, **snapshot}) for values in plan.runs.values()]
@@ -131,10 +146,10 @@ def trial_seconds(case: Case, bench: Bench, values: Mapping[str, Any]) -> float:
 
 
 def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) -> Trial:
-    """Check the finished runs of a trial, and add it to the case.
+    """Analyze the finished runs of a trial, save the trial in the case, and return it.
 
-    A disturbed run excludes its whole trial. Raises TamperedError when the inputs of a run are not
-    as declared.
+    If any run was disturbed, for example by background load, the whole trial is marked as excluded.
+    Raises TamperedError if a run did not use the planned inputs.
     """
     rules = trial.rules
     runs = []
@@ -164,16 +179,19 @@ def record(case: Case, trial: Trial, bundles: Sequence[Bundle], bench: Bench) ->
 
 
 def adopt(case: Case, series: str, title: str, bundle: Bundle, verdict: Verdict) -> None:
-    """Add a run from before the case as the first trial of a series. Raises UsageError."""
+    """Add an existing run to a case as the first trial of the given series.
+
+    Raises UsageError if the bundle has no manifest, or if some of its evidence is still on a host.
+    """
     trial = Trial(series, 1, title, (Side.CONTROL,), runs=(_finished(bundle, verdict),))
     case.save(trials=(*case.document.trials, trial))
 
 
 def adopt_recording(case: Case, plan: Plan, bench: Bench) -> bool:
-    """Add a recording of the planned run to the case, and return whether a recording exists.
+    """Use a recorded run in place of the planned run, if the driver has such a recording.
 
-    The recording is used directly because a replay would take minutes. The recorded work would also
-    not match the duration of the replay.
+    Returns True if a recording was added to the case. The recording is not replayed, because a
+    replay would take minutes and its timing would not match the recorded measurements.
     """
     request = bench.check(next(iter(plan.runs.values())), built=False)
     if recording := drivers.named(bench.driver).recording(request):
@@ -182,7 +200,11 @@ def adopt_recording(case: Case, plan: Plan, bench: Bench) -> bool:
 
 
 def too_disturbed(case: Case, trial: Trial) -> Answer | None:
-    """Return an answer that ends the search if a trial was disturbed three times in a row."""
+    """Return an answer that ends the search after three consecutive disturbed trials.
+
+    A trial is disturbed if something external, such as background load, affected its measurements.
+    Returns None if the search can continue.
+    """
     if not trial.disturbed or case.document.series(trial.series).disturbed_in_a_row % ATTEMPTS:
         return None
     return Answer(
@@ -253,10 +275,14 @@ def check_inputs(
     snapshot: Snapshot | None = None,
     varied: Sequence[str] = (),
 ) -> None:
-    """Raise TamperedError if the inputs of ``run`` are not as planned.
+    """Raise TamperedError if a run differs from its reference run in an unplanned way.
 
-    The run must differ from ``reference`` in ``variable``, if one is given. The inputs in
-    ``varied`` are allowed to differ. All other inputs must match.
+    Args:
+        reference: The run to compare with.
+        run: The run to check.
+        variable: The input that must differ between the runs, or None.
+        snapshot: The data snapshot that the run must have started from, or None.
+        varied: The names of additional inputs that are allowed to differ.
     """
     then, now = fingerprint_of(reference), fingerprint_of(run)
     paths = [path for path in fingerprint.compare(then, now) if path not in varied]
@@ -280,7 +306,11 @@ def check_inputs(
 
 
 def disturbance(disturbed_if: Iterable[str], run: SignalSet) -> str | None:
-    """Return the first of these conditions that holds in a run, with its value; None if none."""
+    """Return a message if a run was disturbed, for example by background load.
+
+    ``disturbed_if`` lists the conditions that indicate a disturbance. The message names the first
+    condition that is true, and the measured value. Returns None if no condition is true.
+    """
     for text in disturbed_if:
         result = parse(text, "exclusion rule").evaluate(run)
         if result.tri is Tri.YES:

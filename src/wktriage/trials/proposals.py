@@ -1,4 +1,4 @@
-"""Lists all possible next experiments for a bundle, not only the one in its verdict."""
+"""Lists the experiments that could explain a failed run. A verdict shows only one of them."""
 
 from __future__ import annotations
 
@@ -21,10 +21,13 @@ from wktriage.verdict.wording.explanation import step_context
 
 @dataclass(frozen=True)
 class Proposal:
-    """One hypothesis with its experiment, both in the format of verdict.json.
+    """A possible cause of a problem, together with an experiment that tests the cause.
 
-    ``cause`` is the name of the hypothesis, or of the setting if several settings are suspected.
-    ``share`` is its probability (0 to 1) according to the verdict.
+    Attributes:
+        cause: The name of the hypothesis or of the suspected setting.
+        share: The estimated probability of the cause, from 0 to 1.
+        hypothesis: The hypothesis, in the format of verdict.json.
+        experiment: The experiment, in the format of verdict.json.
     """
 
     cause: str
@@ -34,10 +37,12 @@ class Proposal:
 
 
 def proposals(bundle: Bundle) -> list[Proposal]:
-    """Return the possible experiments, each cause once, with the verdict's own first.
+    """Return one proposed experiment for each possible cause of a run's problem.
 
-    Settings that differ from the defaults come first, then the cause of the verdict, then other
-    causes that hold. Splitting mixed traffic is up to the caller (see :func:`parts`).
+    The list starts with suspicious non-default settings. The cause that the verdict names comes
+    next, followed by other causes that match the evidence. The list is empty for a healthy run.
+
+    Use :func:`parts` to find out whether each type of traffic should first be run separately.
     """
     reading = read(bundle)
     diagnosis, confidence = reading.decision.diagnosis, reading.decision.confidence
@@ -69,7 +74,7 @@ def _proposal(
 
 @dataclass(frozen=True)
 class Part:
-    """A part of mixed traffic, to run on its own."""
+    """One type of traffic from a mixed workload, such as only the group messages."""
 
     name: str
     scenario: str
@@ -77,7 +82,11 @@ class Part:
 
 
 def parts(bundle: Bundle) -> list[Part]:
-    """Return the parts of mixed traffic to run before any experiment; empty if not needed."""
+    """Split a run's mixed workload into types of traffic that can be run separately.
+
+    Separate runs show which type of traffic causes the problem. The list is empty if the diagnosis
+    does not recommend separate runs.
+    """
     reading = read(bundle)
     run = reading.run
     if not reading.advice.isolate:

@@ -1,4 +1,7 @@
-"""The base class and the common options of all searches."""
+"""Defines the base class and the common options of searches.
+
+A search is a command that repeats runs until it has an answer, such as ``bisect``.
+"""
 
 from __future__ import annotations
 
@@ -38,12 +41,12 @@ class Options(RunOptions, frozen=True):
 
     @property
     def cases(self) -> Path:
-        """The directory of cases."""
+        """The absolute path of the directory in which cases are stored."""
         return Path.cwd() / Path(self.cases_dir or work_dir() / "cases").expanduser()
 
     @property
     def public_run(self) -> dict[str, Any]:
-        """The extra vars of a run as a case may store them: without secrets."""
+        """A copy of the Ansible extra vars with secrets redacted, which is safe to save."""
         run = dict(self.run)
         if codes.COMMAND in run:
             run[codes.COMMAND] = f"{HIDDEN}-{codes.digest(str(run[codes.COMMAND]))}"
@@ -55,7 +58,7 @@ class Options(RunOptions, frozen=True):
 
 
 class ComparisonOptions(Options, frozen=True):
-    """The options of a search that compares two sides."""
+    """The options of commands that compare two builds or two configurations."""
 
     repeats: Annotated[
         Annotated[int, Meta(ge=1, le=100)] | None, described("The number of runs on each side.")
@@ -66,9 +69,10 @@ class ComparisonOptions(Options, frozen=True):
     def subject(
         self, bench: Bench, search: str, base: str = "", head: str = "", expect: str | None = None
     ) -> Subject:
-        """Return what identifies a search over these commits, without secrets.
+        """Return the key that is used to find an earlier case for the same comparison.
 
-        Raises UsageError for invalid variables of a run.
+        The key covers the command name (``search``), the commits and the run options. It contains
+        no secrets. Raises UsageError if a run option is invalid.
         """
         run = {name: value for name, value in self.public_run.items() if name in LOAD}
         build = codes.digest(str(self.run.get(codes.COMMAND)))
@@ -80,12 +84,14 @@ OptionsT = TypeVar("OptionsT", bound=Options)
 
 
 class Search(ABC, Generic[OptionsT]):
-    """The base of commands that answer a question with a series of runs, such as ``regress``.
+    """The base class of commands that answer a question with several runs, such as ``regress``.
 
-    The docstring of a subclass is the help text of its command.
+    The docstring of a subclass becomes the help text of its command. Subclasses must store their
+    state in the case, because a new instance is created for every step.
 
-    A new object is created for every step, so state must be stored in the case. The exceptions are
-    ``last``, the trial that has just finished, and ``elapsed``, the command's run time in seconds.
+    Attributes:
+        last: The trial that has just finished, or None before the first trial.
+        elapsed: The number of seconds since the command started.
     """
 
     OPTIONS: type[OptionsT]
@@ -104,19 +110,28 @@ class Search(ABC, Generic[OptionsT]):
 
     @abstractmethod
     def begin(self, *, dry: bool) -> Case | None:
-        """Validate the options, and find or create the case.
+        """Validate the options, and find or create the case that records this search.
 
-        If ``dry`` is true, nothing is written. Raises UsageError.
+        If ``dry`` is true, nothing is written and the result can be None. Raises UsageError if the
+        options are invalid.
         """
 
     def open_case(
         self, subject: Subject, question: str, *, dry: bool, reuse_answer: bool = True
     ) -> Case | None:
-        """Return the case that ``--case`` names, the newest case for the subject, or a new case.
+        """Return an existing case to continue, or create a new case.
 
-        If ``reuse_answer`` is false, a finished case is only returned if the user names it. If
-        ``dry`` is true, None is returned instead of a new case. Raises UsageError if the named case
-        has another subject.
+        If the user passed ``--case``, that case is used. Otherwise, the newest case with the same
+        subject is used.
+
+        Args:
+            subject: The command and the inputs that the case must match.
+            question: The title for a new case.
+            dry: If true, return None instead of creating a case.
+            reuse_answer: If false, ignore a finished case unless the user named it.
+
+        Raises:
+            UsageError: The case that the user named has a different subject.
         """
         cases, case_id = self.options.cases, self.options.case
         case = store.find(cases, case_id) if case_id else store.newest(cases, subject)
@@ -127,13 +142,13 @@ class Search(ABC, Generic[OptionsT]):
 
     @abstractmethod
     def step(self, case: Case) -> Plan | Answer:
-        """Return the next trial, or the answer."""
+        """Return a ``Plan`` if more runs are needed, or the ``Answer`` if the search is done."""
 
     def supporting(self, case: Case, answer: Answer) -> Iterable[Run]:
-        """Return the runs that must be valid for an answer with exit code 0.
+        """Return the runs that must be valid before the command may report success.
 
-        The default is every run that was not excluded. A subclass should only omit runs whose
-        failure is part of the answer.
+        By default, all runs are returned except those that the case has excluded. Override this
+        method if some runs are expected to fail, such as the runs of a bad commit in a bisection.
         """
         return case.document.counted.runs
 
@@ -142,7 +157,7 @@ class Search(ABC, Generic[OptionsT]):
         case.save(answer=answer)
 
     def exit_code(self, answer: Answer) -> int | None:
-        """Return the exit code of an answer; None if it is inconclusive."""
+        """Return the exit code for an answer, or None if the answer is inconclusive."""
         return self.EXIT_CODES.get(answer.outcome)
 
     def lines(self, case: Case, answer: Answer) -> list[Row]:
@@ -150,5 +165,5 @@ class Search(ABC, Generic[OptionsT]):
         return case_text.answer_lines(case, answer)
 
     def figures(self, case: Case) -> dict[str, Any]:
-        """Return what ``--json`` prints besides the answer."""
+        """Return additional fields for the command's ``--json`` output."""
         return {}

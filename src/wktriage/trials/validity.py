@@ -1,7 +1,8 @@
-"""Decides whether a run is valid, which means that it can support a passing answer.
+"""Decides whether a run is valid. A search can report success only on the basis of valid runs.
 
-A *flaw* is a reason why a run is invalid: a crash, errors, lost deliveries or missing evidence. A
-run that is only slow is valid, because each search evaluates latency and rate itself.
+A run is invalid if it had a crash, errors, lost deliveries or missing evidence. The reason is
+stored in ``Run.flaw``. A slow run is still valid, because each search applies its own latency and
+rate limits.
 """
 
 from __future__ import annotations
@@ -43,12 +44,15 @@ _CHECKS = ("run", "client", "sends", "deliveries", "connections", "counters", "l
 
 
 def value(verdict: Verdict, signal: str) -> float | None:
-    """Return a signal of a verdict if it is a number."""
+    """Return the value of the named signal, or None if it is missing or not a number."""
     return number(verdict["signals"][signal]["value"]) if signal in verdict["signals"] else None
 
 
 def why_invalid(verdict: Verdict) -> InvalidReason | None:
-    """Return the worst flaw of a run; None if it can support a passing answer."""
+    """Return the most serious reason why a run is invalid, or None if the run is valid.
+
+    The possible reasons are a crash, errors, lost deliveries and missing evidence.
+    """
     category, signals = verdict["category"], verdict["signals"]
     if category == NEVER_RAN:
         return InvalidReason("crash", "did not start")
@@ -108,10 +112,11 @@ def first(runs: Iterable[Run]) -> str | None:
 
 
 def checked(answer: Answer, supporting: Iterable[Run], trials: Iterable[Trial]) -> Answer:
-    """Return the answer, or "No answer" if any run in ``supporting`` is invalid.
+    """Reject an answer that is based on an invalid run.
 
-    Other invalid runs in ``trials`` do not change the outcome. They are mentioned in the answer's
-    details.
+    If any run in ``supporting`` is invalid, a "No answer" result is returned. Otherwise, the
+    original answer is returned. If ``trials`` contains other invalid runs, a note about those runs
+    is added to the answer.
     """
     if why := first(supporting):
         then = "Inspect that run with `wktriage open`, and start again with a new --case <id>."

@@ -1,4 +1,4 @@
-"""Finds the variables of experiments by name, checks their values, and applies them to requests."""
+"""Validates the variable that an experiment changes, and applies the change to a run's inputs."""
 
 from __future__ import annotations
 
@@ -21,11 +21,15 @@ _SHIPPED = frozenset({"", "not set", "shipped", "default", "none", "unset"})
 
 
 def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
-    """Return the change of ``name`` from its value in the control's ``inputs`` to ``value``.
+    """Return a ``Variable`` that holds the old and the new value of an experiment's setting.
 
-    ``name`` is a knob or an environment variable of the nodes. If ``name`` is "code", ``value`` is
-    a commit. Raises UsageError if the name is unknown, if the value is invalid, or if the control
-    already has that value.
+    Args:
+        name: The name of a knob, or of an environment variable of the nodes.
+        value: The new value. For the knob "code", the value is a commit hash.
+        inputs: The recorded inputs of the control run, which provide the old value.
+
+    Raises:
+        UsageError: The name is unknown, or the new value is invalid or equal to the old value.
     """
     knob = knob_of(name)
     text = str(value).strip()
@@ -71,13 +75,13 @@ def variable_of(name: str, value: Any, inputs: Mapping[str, Any]) -> Variable:
 
 
 def knob_of(name: str) -> knobs.Knob | None:
-    """Return a knob by its name or by its variable in the nodes' environment."""
+    """Look up a knob by its name or its environment variable. Return None if it is unknown."""
     known = knobs.load()
     return known.get(name) or next((knob for knob in known.values() if knob.env == name), None)
 
 
 def applied(inputs: Mapping[str, Any], variable: Variable) -> dict[str, Any]:
-    """Return a copy of the fingerprint inputs with the variable changed."""
+    """Return a copy of a run's inputs in which the variable is set to its new value."""
     changed: dict[str, Any] = copy.deepcopy(dict(inputs))
     if variable.kind == "code":
         return changed | codes.turned(changed, str(variable.after))

@@ -1,4 +1,4 @@
-"""``changes`` of verdict.json: the costs and functions that differ from a run's reference."""
+"""Builds the ``changes`` section of verdict.json, which compares a run with its reference run."""
 
 from __future__ import annotations
 
@@ -33,12 +33,18 @@ TITLES = {
 
 
 def short(function: str) -> str:
-    """Return a function as Go programmers write it, safe to print."""
+    """Shorten a fully qualified Go function name, and sanitize it for display.
+
+    For example, ``example.com/app/message.(*App).Send`` becomes ``message.(*App).Send``.
+    """
     return clean(function.rpartition("/")[2].replace("[...]", ""), NAME_CAP)
 
 
 def document(compared: Compared, command: str | None = None) -> Changes:
-    """Return ``changes`` of verdict.json; ``command`` would confirm them with repeated runs."""
+    """Build the ``changes`` section of verdict.json from a comparison with the reference run.
+
+    ``command`` is an optional command line that the user can run to confirm the changes.
+    """
     return {
         "reference": clean(compared.reference, 130),
         "commit": compared.base.commit,
@@ -81,7 +87,11 @@ def _function(total: Total, change: FunctionChange) -> ChangedFunction:
 
 
 def first_of(functions: Iterable[ChangedFunction]) -> list[ChangedFunction]:
-    """Return the first few functions, each with the first cost in which it changed."""
+    """Select up to ``FUNCTIONS_SHOWN`` changed functions to show in a report.
+
+    A function can appear several times in the input, for example for CPU time and for allocations.
+    Only the first entry for each function is kept.
+    """
     first: dict[str, ChangedFunction] = {}
     for each in functions:
         first.setdefault(each["function"], each)

@@ -1,7 +1,7 @@
-"""Analyzes a bundle (``diagnosis/reading.py``) and converts the result to verdict.json.
+"""Analyzes a bundle and builds the contents of verdict.json.
 
-The verdict depends only on the bundle, not on time, network or directory names. So the same bundle
-gives the same bytes anywhere.
+The analysis itself is in ``diagnosis/reading.py``. The verdict does not depend on the current time,
+the network or directory names, so a bundle produces an identical verdict on every machine.
 """
 
 from __future__ import annotations
@@ -33,7 +33,11 @@ MISMATCHES_LISTED = 20
 
 
 def analyze(bundle: Bundle, reference: Bundle | None = None) -> Verdict:
-    """Return the verdict of a bundle. A ``reference`` replaces the one that the bundle has."""
+    """Analyze the evidence in a bundle and return the verdict.
+
+    By default, the run is compared with the reference data stored in the bundle, if there is any.
+    Pass ``reference`` to compare it with a different run.
+    """
     reading = read(bundle, reference)
     decision, observed = reading.decision, reading.decision.observed
     signal_set, diagnosis, run = observed.signals, decision.diagnosis, reading.run
@@ -166,7 +170,7 @@ def _first_of(mismatches: Sequence[str]) -> list[str]:
 
 
 def _plain(value: Any, key: str = "") -> Any:
-    """Return a copy for JSON, the same on any machine: rounded, finite, printable."""
+    """Return a JSON-ready copy of a value, with floats rounded and strings sanitized."""
     if isinstance(value, bool) or value is None or isinstance(value, int):
         return value
     if isinstance(value, float):

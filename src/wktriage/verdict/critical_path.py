@@ -1,4 +1,4 @@
-"""``critical_path`` of verdict.json: where traced messages spent their time."""
+"""Builds the section of verdict.json that shows where traced messages spent their time."""
 
 from __future__ import annotations
 
@@ -24,7 +24,11 @@ LISTED_SHARE = 0.02
 
 
 def document(paths: TracedPair, signals: SignalSet) -> CriticalPath:
-    """Return ``critical_path`` of verdict.json. The ``signals`` have the window's latency."""
+    """Build the ``critical_path`` section of verdict.json from the analyzed execution traces.
+
+    ``signals`` provides the latencies of the whole measurement window. These latencies are used to
+    check whether the traced messages are representative of the run.
+    """
     send, delivery = signals.number(SEND), signals.number(DELIVERY)
     covered = covers(paths.now, send, delivery)
     partly = [say("path_partial")] if send and paths.now.costs and not covered else []
@@ -79,7 +83,7 @@ def _journey(paths: TracedPair, journey: Journey) -> JourneyPath:
 
 
 def changed_wait(change: PathChange) -> ChangedWait:
-    """Return how verdict.json lists a function in which messages wait more or less."""
+    """Convert a change in a function's waiting behavior to an entry for verdict.json."""
     return {
         "function": change.place.function,
         "kind": change.place.kind,

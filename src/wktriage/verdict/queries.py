@@ -1,4 +1,4 @@
-"""Looks up facts in a verdict, for searches, exit codes and reports alike."""
+"""Helper functions that look up facts in a verdict."""
 
 from __future__ import annotations
 
@@ -16,38 +16,53 @@ from wktriage.diagnosis.path_document import JourneyPath
 
 
 def signal(verdict: Verdict, name: str) -> Value:
-    """Return the value of a signal for the whole run; None if it is unknown."""
+    """Return the cluster-wide value of the named signal, or None if the value is unknown."""
     return verdict["signals"][name]["value"] if name in verdict["signals"] else None
 
 
 def is_standalone(verdict: Verdict) -> bool:
-    """Return whether a verdict is about standalone logs, dumps or profiles, and not about a run."""
+    """Return whether a verdict is based on standalone files, such as logs, rather than on a run."""
     return verdict["hypothesis"]["id"] in list(StandaloneHypothesis)
 
 
 def has_standalone_crash(verdict: Verdict) -> bool:
-    """Return whether standalone files show a crash. That is a problem, even without a category."""
+    """Return whether a verdict reports a crash that was found in standalone files, such as logs.
+
+    Callers need this check because the category of such a verdict does not indicate a problem.
+    """
     return verdict["hypothesis"]["id"] == StandaloneHypothesis.CRASH
 
 
 def cause(verdict: Verdict) -> CodeLocation | None:
-    """Return the line of code that is the cause, if one is."""
+    """Return the code location that caused the problem, or None if the verdict blames no code."""
     return next((p for p in verdict["code_locations"] if p["is_cause"]), None)
 
 
 def known_cause(verdict: Verdict) -> CheckedCause | None:
-    """Return the entry of ``causes/`` that decided the verdict, if one did."""
+    """Return the predefined cause that explains the problem, such as a full disk.
+
+    The predefined causes are in the ``causes/`` directory. Returns None if the verdict is not based
+    on any of them.
+    """
     return next((each for each in verdict["causes"] if each["result"] == "cause"), None)
 
 
 def decided_by_client(verdict: Verdict) -> bool:
-    """Return whether the verdict is about a requested fault or an anomaly, and not the load."""
+    """Return whether a verdict is based on the results of the verifying client.
+
+    This is the case if an injected fault took effect. It is also the case if the verdict's cause is
+    an anomaly that the client detected, such as a lost message.
+    """
     cause = known_cause(verdict)
     return bool(signal(verdict, "fault_took_effect") or (cause and cause["kind"] == "anomaly"))
 
 
 def by_position(verdict: Verdict) -> dict[int, WorthFixing]:
-    """Return the findings in their order, by the index of their entry in ``code_locations``."""
+    """Return a verdict's findings as an ``{index: finding}`` dictionary.
+
+    Each key is the index of the matching entry in ``verdict["code_locations"]``. The findings keep
+    their original order.
+    """
     key = itemgetter("kind", "function", "line")
     # One line may log several errors; the finding is the first of them.
     positions = {key(p): n for n, p in reversed(list(enumerate(verdict["code_locations"])))}
@@ -55,14 +70,19 @@ def by_position(verdict: Verdict) -> dict[int, WorthFixing]:
 
 
 def journeys(verdict: Verdict) -> list[JourneyPath]:
-    """Return a verdict's critical paths of sends and of deliveries; none without traces."""
+    """Return the critical paths of message sends and deliveries from a verdict.
+
+    The list is empty if the run has no execution traces.
+    """
     return verdict["critical_path"]["journeys"] if "critical_path" in verdict else []
 
 
 def has_grown(verdict: Verdict) -> bool:
-    """Return whether standalone traces wait more in some function than their reference.
+    """Return whether standalone execution traces show a regression.
 
-    They have no other criterion. In a run, such a change is a finding.
+    A regression means that messages wait more in some function than they did in the reference
+    traces. For a complete run, the result is always False, because a run reports such an increase
+    as a finding instead.
     """
     changes = (change for path in journeys(verdict) for change in path["changes"])
     return is_standalone(verdict) and any(change["now"] > change["before"] for change in changes)

@@ -1,1 +1,1 @@
-"""Readers of evidence files. Damaged evidence never raises an exception in them."""
+"""Parsers for evidence files. The parsers tolerate damaged files without raising exceptions."""

@@ -1,7 +1,8 @@
-"""Reads docker-stats.jsonl: what ``stats --format '{{json .}}'`` of Docker or Podman prints.
+"""Reads docker-stats.jsonl, which contains the JSON output of Docker's or Podman's stats command.
 
-WuKongIM's script adds no time to it. But it asks for the simulator's status and for the stats of
-all containers in turn, so the n-th round of rows has the time of the n-th status sample.
+WuKongIM's collection script writes these rows without timestamps. However, the script polls the
+container statistics and the simulator's status in the same loop. Each round of statistics is
+therefore given the timestamp of the matching status sample.
 """
 
 from __future__ import annotations
@@ -21,10 +22,12 @@ FILE = "docker-stats.jsonl"
 
 
 class Stats(NamedTuple):
-    """One container at one time (epoch seconds); memory is in bytes, None is unknown.
+    """One sample of a container's CPU and memory usage.
 
-    Docker has the current ``cpu_cores``. Podman's percentage is a mean since the container started,
-    so its total ``cpu_seconds`` is used instead.
+    The time is in epoch seconds, and memory is in bytes. Unknown values are None.
+
+    Docker samples have the current CPU usage in ``cpu_cores``. Podman does not report the current
+    usage, so its samples have the cumulative CPU time in ``cpu_seconds`` instead.
     """
 
     line: int
@@ -37,7 +40,11 @@ class Stats(NamedTuple):
 
 
 def read(bundle: EvidenceFiles) -> list[Stats]:
-    """Return the rows that have a time or can be given one, ordered by it."""
+    """Return the container samples in docker-stats.jsonl in chronological order.
+
+    If the file has no timestamps, they are inferred from the simulator's status samples. Samples
+    whose time remains unknown are omitted.
+    """
     rows = [row for line, data in _objects(bundle) if (row := _stats(line, data)).name]
     timed = {(row.time, row.name): row for row in reversed(rows) if row.time is not None}
     if timed:
@@ -93,7 +100,7 @@ def _stats(line: int, data: Mapping[str, Any]) -> Stats:
 
 
 def parse_percent(percent: object) -> float | None:
-    """Convert a percentage such as ``12.5%`` to a fraction; None for anything else."""
+    """Convert a string such as "12.5%" to a fraction (0.125). Return None for invalid input."""
     try:
         return number(float(percent.rstrip("%")) / 100) if isinstance(percent, str) else None
     except ValueError:

@@ -1,8 +1,11 @@
-"""Reads what WuKongIM's pull request gate (its chat-lifecycle shakeout script) says about its run.
+"""Reads the reports of the gate, the load test that WuKongIM runs on pull requests.
 
-Files have their paths in the gate's folder; a bundle has them below ``gate/``. The gate's counters
-and histograms count from the start of its warm-up, so what it measured is the difference between
-``final.json`` and ``qualification.json``, which it writes when the warm-up ends.
+The path constants in this module are relative to the gate's output directory. A bundle stores these
+files under ``gate/``.
+
+The gate writes ``qualification.json`` after the warm-up and ``final.json`` at the end. Its counters
+and histograms are cumulative, so the first report is subtracted from the second to exclude the
+warm-up.
 """
 
 from __future__ import annotations
@@ -27,11 +30,11 @@ RESULT, FINAL, WARMED_UP = "local-step.json", "report/final.json", "report/quali
 COORDINATOR_LOG, TIMELINE = "logs/coordinator.log", "evidence/timeline.tsv"
 IDENTITY, CONTINUITY = "evidence/identity.tsv", "evidence/process-continuity.tsv"
 FILE_PROBLEMS = "flaws.json"
-"""Our own file: which files of the folder could not be trusted when the bundle was made."""
+"""The file in which the importer lists the gate's missing, damaged or unsupported files."""
 
 FileProblem = Literal["missing", "damaged", "newer"]
 Operation = Literal["hot", "cold", "sync"]
-"""Sends to a loaded channel, sends that create or load theirs, and a login's conversation sync."""
+"""A send to a loaded channel (hot) or an unloaded channel (cold), or the sync after a login."""
 OPERATIONS: tuple[Operation, ...] = ("hot", "cold", "sync")
 ALLOWED_SHARES = {"p95": 0.05, "p99": 0.01, "p999": 0.001}
 """The share of the operations that may take longer than the limit of each percentile."""
@@ -45,7 +48,7 @@ LATENCY_CRITERIA: Mapping[str, tuple[Operation, str]] = {
     "gate_sync_over_p99": ("sync", "p99"),
     "gate_sync_over_p999": ("sync", "p999"),
 }
-"""Operation and percentile of each signal that is the share above one of the gate's limits."""
+"""Maps each latency signal to the operation and percentile whose limit the signal checks."""
 
 _GOOD_OUTCOMES = ("operator_stop", "pass")
 """How the coordinator ends if it found no fault. The script normally stops it."""
@@ -58,7 +61,7 @@ _Document = TypeVar("_Document")
 
 
 class GateResult(Struct):
-    """local-step.json: the verdict that makes the job red or green."""
+    """The content of local-step.json, which decides whether WuKongIM's CI load test passes."""
 
     outcome: _Word
     reason: _Word
@@ -79,7 +82,7 @@ class GateResult(Struct):
 
 
 class Latencies(Struct):
-    """A histogram of the gate's clients. Each bucket counts only its own observations."""
+    """A client latency histogram from a gate report. The bucket counts are not cumulative."""
 
     count: _Count
     sum_nanos: _Count
@@ -87,7 +90,11 @@ class Latencies(Struct):
     buckets: _Counts
 
     def since(self, earlier: Latencies | None) -> Histogram | None:
-        """Return what was added after ``earlier``, in seconds; None if the counts contradict."""
+        """Subtract an earlier snapshot from this histogram, and convert the result to seconds.
+
+        If ``earlier`` is None, nothing is subtracted. Returns None if the snapshots are
+        inconsistent, for example because a bucket count decreased.
+        """
         bounds = self.bucket_upper_nanos
         earlier = earlier or Latencies(0, 0, bounds, [0] * len(bounds))
         added = [now - then for now, then in zip(self.buckets, earlier.buckets, strict=False)]
@@ -99,7 +106,7 @@ class Latencies(Struct):
 
 
 class Messages(Struct):
-    """The clients' counters. A send is ``terminal`` when it has failed for good."""
+    """The message counters of the gate's clients. ``terminal`` counts permanently failed sends."""
 
     sent: _Count
     send_acknowledged: _Count
@@ -194,7 +201,7 @@ class _Harness(Struct):
 
 
 class GateReport(Struct):
-    """What we use of final.json and qualification.json."""
+    """The fields that wktriage reads from the gate's final.json and qualification.json reports."""
 
     thresholds: _Thresholds
     messages: Messages
@@ -207,10 +214,15 @@ class GateReport(Struct):
     harness: _Harness
 
     def histograms(self, name: str) -> list[Latencies]:
-        """Return the clients' latency histograms for an ``Operation``, or for a part of a send.
+        """Return the client latency histograms for one kind of measurement.
 
-        The parts are "unwritten", until an attempt is written, and "unanswered", from then until
-        its sendack. Only "cold" has two: for creating a channel, and for loading it again.
+        ``name`` must be one of these values:
+
+        - "hot": Sends to a channel that is already loaded.
+        - "cold": Sends that create or reload a channel. Each case has its own histogram.
+        - "sync": The conversation sync after a login.
+        - "unwritten": The time until a send is written to the connection.
+        - "unanswered": The time from that write until the acknowledgement.
         """
         return {
             "hot": [self.latency.hot_sendack],
@@ -222,7 +234,11 @@ class GateReport(Struct):
 
 
 def limited_percentiles(report: GateReport | None, operation: Operation) -> tuple[str, ...]:
-    """Return the percentiles that have a limit, the lowest first; the default without a report."""
+    """Return the percentiles for which the gate sets a latency limit on an operation.
+
+    The names are in ascending order, for example ``("p99", "p999")``. If ``report`` is None, the
+    gate's default percentiles are returned.
+    """
     if report is None:
         return versions.GATE_PERCENTILES[operation][0]
     limits: _PercentileLimits = getattr(report.thresholds.latency, operation)
@@ -230,7 +246,10 @@ def limited_percentiles(report: GateReport | None, operation: Operation) -> tupl
 
 
 class HotLatency(Struct):
-    """How many hot sends took longer than the limit of their lowest limited percentile."""
+    """A latency limit for sends to loaded channels, and the number of sends that exceeded it.
+
+    If the gate has limits for several percentiles, the limit of the lowest percentile is used.
+    """
 
     limit_nanos: _Count
     above_limit: _Count
@@ -244,7 +263,10 @@ class _LoggedCut(Struct):
 
 
 class Cut(NamedTuple):
-    """The counters that the coordinator logs every 5 s; ``time`` is in epoch seconds."""
+    """A snapshot of the message counters, which the gate's coordinator logs every 5 seconds.
+
+    ``time`` is in epoch seconds.
+    """
 
     line: int
     time: float
@@ -254,23 +276,34 @@ class Cut(NamedTuple):
 
 
 class Ending(NamedTuple):
-    """The coordinator's last line, such as ``outcome=harness_invalid coordinator_code=grant``."""
+    """The log line in which the gate's coordinator reports the outcome of the run.
+
+    ``codes`` contains the key-value pairs of the line, such as ``{"outcome": "harness_invalid"}``.
+    """
 
     line: int
     codes: Mapping[str, str]
 
     @property
     def is_early(self) -> bool:
-        """Whether the coordinator gave up by itself, and was not stopped by the script."""
+        """Whether the gate's coordinator aborted the run instead of ending normally."""
         return self.codes.get("outcome") not in _GOOD_OUTCOMES
 
 
 @dataclass(frozen=True)
 class GateRun:
-    """The gate's own account. A file that is None is in ``flaws``, or was never due.
+    """The results that WuKongIM's CI load test (the gate) reported for one run.
 
-    ``cuts`` are the one after the warm-up (or the first) and the last. ``dead`` has the line in
-    CONTINUITY of each process that was gone at the end, by names such as "worker-2".
+    Attributes:
+        result: The content of local-step.json, or None if the file is unusable.
+        warmed_up: The report from the end of the warm-up, or None if there is no usable report.
+        final: The report from the end of the run, or None if there is no usable report.
+        cuts: The counter snapshots from the end of the warm-up and from the end of the run. If the
+            warm-up never ended, the list starts with the earliest snapshot.
+        ending: The outcome that the coordinator logged, if any.
+        dead: The processes that exited early. Each name, such as "worker-2", maps to a line number
+            in process-continuity.tsv.
+        file_problems: The problem with each untrusted file, such as "missing" or "damaged".
     """
 
     result: GateResult | None
@@ -283,12 +316,12 @@ class GateRun:
 
     @property
     def passed(self) -> bool:
-        """Whether local-step.json, which makes the job green, says that the run was clean."""
+        """Whether the gate's result file, local-step.json, reports the outcome "clean"."""
         return self.result is not None and self.result.outcome == "clean"
 
     @property
     def failure(self) -> str:
-        """The gate's reason if any of its files says that the run failed, or else ""."""
+        """The first failure reason in the gate's files, or an empty string if there is none."""
         return next(self._failures(), "")
 
     def _failures(self) -> Iterator[str]:
@@ -314,11 +347,18 @@ class GateRun:
 
     @property
     def retried(self) -> bool:
-        """Whether a client repeated a send, which is then acknowledged twice but delivered once."""
+        """Whether any client retried a send.
+
+        A retried message can be acknowledged twice although it is delivered only once.
+        """
         return any(cut.messages.retry_attempts for cut in self.cuts)
 
     def contradicting_files(self) -> list[str]:
-        """Return the files of a green run whose counts of messages don't fit together, if any."""
+        """Return the names of two gate files whose message counts contradict each other.
+
+        The list is empty if the counts are consistent. Only runs that passed the gate and have all
+        their reports are checked.
+        """
         if not (self.passed and self.result and self.final and self.warmed_up and self.cuts):
             return []
         first, last = self.warmed_up.messages, self.final.messages
@@ -336,9 +376,10 @@ class GateRun:
         return [] if measured else [FINAL, WARMED_UP]
 
     def limit(self, operation: Operation, percentile: str = "") -> float | None:
-        """Return a limit in seconds, by default that of the lowest percentile that has one.
+        """Return the gate's latency limit for an operation, in seconds.
 
-        Returns None if there is no report, or if the percentile has no limit.
+        ``percentile`` is a name such as "p99". It defaults to the lowest percentile that has a
+        limit. Returns None if there is no report, or if the percentile has no limit.
         """
         if (report := self.final or self.warmed_up) is None:
             return None
@@ -346,10 +387,13 @@ class GateRun:
         return int(getattr(limits, percentile or limits.percentiles[0])) / NANOSECONDS or None
 
     def share_over_limit(self, operation: Operation, percentile: str = "") -> float | None:
-        """Return the share (0 to 1) of :meth:`latencies` above a :meth:`limit`; None if unknown.
+        """Return the fraction (0 to 1) of operations that exceeded the gate's latency limit.
 
-        A limit may lie inside a bucket, as 600 ms does between 400 ms and 1 s. The histogram then
-        only gives a range, and the gate's own count is used unless it is below that range.
+        The gate's own count of slow operations is used if available. Otherwise, the count is taken
+        from the latency histogram.
+
+        Returns None if the gate's count contradicts the histogram, or if there is no exact count.
+        For example, a bucket from 400 ms to 1 s cannot show how many operations exceeded 600 ms.
         """
         percentile = percentile or limited_percentiles(self.final, operation)[0]
         observed, limit = self.latencies(operation), self.limit(operation, percentile)
@@ -380,10 +424,13 @@ class GateRun:
         return logged["terminal"] - logged.get("qualification", 0)
 
     def latencies(self, name: str) -> Histogram | None:
-        """Return the clients' latencies after the warm-up; all of them if the run ended within it.
+        """Return a histogram of the latencies that the gate's clients measured after the warm-up.
 
-        ``name`` is as for :meth:`GateReport.histograms`. None if a report that was due is unusable,
-        or the two contradict each other.
+        If the run ended during the warm-up, the histogram covers the whole run. See
+        :meth:`GateReport.histograms` for the valid names.
+
+        Returns None if a required report is unusable, or if the warm-up report contradicts the
+        final report.
         """
         if self.final is None or (self.warmed_up is None and WARMED_UP in self.file_problems):
             return None
@@ -397,15 +444,19 @@ class GateRun:
 
 
 def in_bundle(file: str) -> str:
-    """Return the path in a bundle of one of the gate's files.
+    """Convert a path in the gate's output directory to the corresponding path in a bundle.
 
-    A .tsv gets .txt appended, since redaction would take it for configuration.
+    For example, "evidence/timeline.tsv" becomes "gate/evidence/timeline.tsv.txt". The ".txt" suffix
+    prevents TSV files from being redacted as configuration files.
     """
     return f"{layout.GATE}/{file}{'.txt' if file.endswith('.tsv') else ''}"
 
 
 def read(bundle: EvidenceFiles) -> GateRun | None:
-    """Return the gate's account of its run; None if the bundle was not made of such a run."""
+    """Read the results of WuKongIM's CI load test (the gate) from a bundle.
+
+    Returns None if the bundle was not imported from a gate run.
+    """
     return bundle.once("gate", lambda: _read(bundle))
 
 
@@ -443,7 +494,7 @@ def _read(bundle: EvidenceFiles) -> GateRun | None:
 
 
 def typed(document: object, kind: type[_Document]) -> _Document | None:
-    """Return parsed JSON as this type; None if a field is missing or invalid."""
+    """Convert parsed JSON to the type ``kind``. Return None if a field is missing or invalid."""
     try:
         return msgspec.convert(document, kind)
     except msgspec.ValidationError:

@@ -1,4 +1,4 @@
-"""Reads health.jsonl: healthz, readyz and goroutine summaries of the nodes."""
+"""Reads the results of the nodes' health checks from health.jsonl."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ NOT_RECORDED = 501
 
 @dataclass(frozen=True)
 class Probe:
-    """One probe; ``took`` in seconds."""
+    """The result of one health check of a node. ``took`` is the response time in seconds."""
 
     time: float
     line: int
@@ -24,7 +24,7 @@ class Probe:
 
 
 def read(bundle: EvidenceFiles) -> dict[str, list[Probe]]:
-    """Return the probes by node, in file order."""
+    """Return a mapping from each node name to its health check results, oldest first."""
     by_node: dict[str, list[Probe]] = {}
     for row in rows(bundle, "health.jsonl"):
         node, ok = row.data.get("node"), row.data.get("ok")

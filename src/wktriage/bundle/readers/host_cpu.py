@@ -1,4 +1,4 @@
-"""CPU usage of the stack's hosts from host.jsonl, in total and by other programs."""
+"""Reads host.jsonl and calculates the CPU usage of each host."""
 
 from __future__ import annotations
 
@@ -17,7 +17,11 @@ class HostSamples:
     rows: list[Row]
 
     def share(self, field: str) -> float | None:
-        """Return a tick counter's share of all CPU ticks."""
+        """Return the fraction of the host's CPU time that was spent in one state.
+
+        ``field`` names the tick counter of the state, such as "cpu_idle_ticks". Returns None if
+        there are too few valid samples.
+        """
         used = total = 0.0
         ticks = [
             (number(row.data.get("cpu_total_ticks")), part) for part, row in self.values(field)
@@ -34,12 +38,12 @@ class HostSamples:
         return None if idle is None else 1 - idle - (self.share("cpu_iowait_ticks") or 0.0)
 
     def busy_cores(self) -> float | None:
-        """Return how many cores were busy; None when share or number of CPUs is unknown."""
+        """Return the average number of busy CPU cores, or None if the samples lack the data."""
         busy, cpus = self.busy(), next((n for n, _ in self.values("ncpu")), None)
         return None if busy is None or cpus is None else busy * cpus
 
     def collector_cores(self) -> float | None:
-        """Return the cores that the collector itself used; None when that is not recorded."""
+        """Return the evidence collector's average CPU usage in cores, or None if it is unknown."""
         values = self.values("collector_cpu_seconds")
         if len(values) < 2:
             return None
@@ -48,13 +52,17 @@ class HostSamples:
         return (after - before) / seconds if after >= before and seconds > 0 else None
 
     def values(self, field: str) -> list[tuple[float, Row]]:
-        """Return the numbers of a field with their rows."""
+        """Return a (value, row) pair for each row in which the given field is a number."""
         numbers = [(number(r.data.get(field)), r) for r in self.rows]
         return [(value, row) for value, row in numbers if value is not None]
 
 
 def read(files: EvidenceFiles, span: tuple[float, float] | None) -> list[HostSamples]:
-    """Return the samples of each host within ``span`` (epoch seconds; None: all), by name."""
+    """Read host.jsonl and group its samples by host. The result is sorted by host name.
+
+    ``span`` limits the samples to a (start, end) range in epoch seconds. Pass None to read all
+    samples.
+    """
     by_host: dict[str, list[Row]] = {}
     for row in rows(files, "host.jsonl"):
         if row.time is not None and (span is None or span[0] <= row.time <= span[1]):

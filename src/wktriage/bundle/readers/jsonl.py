@@ -31,10 +31,17 @@ REDUCED_ROW_BYTES = 500
 def rows(
     bundle: EvidenceFiles, rel: str, damaged: list[int] | None = None, *, whole: bool = True
 ) -> Iterator[Row]:
-    """Yield the rows of a file ordered by time; numbers of damaged lines go to ``damaged``.
+    """Yield the rows of a JSON-lines file in chronological order.
 
-    Duplicate rows are skipped and noted as a problem of the bundle. Stops when the bundle's budget
-    is used up. ``whole`` means that the caller keeps whole rows, not only some numbers of each.
+    Duplicate rows are skipped and reported in ``bundle.problems``. Reading stops early if the time
+    or memory budget runs out.
+
+    Args:
+        bundle: The evidence directory.
+        rel: The path of the file, relative to that directory.
+        damaged: An optional list that receives the line numbers of invalid rows.
+        whole: Whether the caller keeps complete rows in memory. Pass False if you keep only a few
+            numbers per row, so that less memory is charged to the budget.
     """
     kept = repeated = 0
     lines: dict[bytes, int] = {}
@@ -62,7 +69,7 @@ def _moment(line: tuple[bytes, int]) -> float:
 
 
 def number(value: object) -> float | None:
-    """Convert a JSON number to float; None for anything else, also booleans and infinity."""
+    """Convert a finite JSON number to a float. Return None for booleans and all other values."""
     if isinstance(value, bool) or not isinstance(value, (int, float)):
         return None
     try:
@@ -73,9 +80,10 @@ def number(value: object) -> float | None:
 
 
 def exact_sum(values: Iterable[float]) -> float:
-    """Return a sum that does not depend on the order or the Python version; infinity on overflow.
+    """Add floats with ``math.fsum``, and return infinity if the sum overflows.
 
-    The builtin ``sum`` rounds differently since Python 3.12.
+    Unlike the built-in ``sum``, this function gives the same result in every Python version and for
+    any order of the values.
     """
     try:
         return math.fsum(values)

@@ -1,4 +1,4 @@
-"""Splits a log line into time, level, message and error, whichever Go logger wrote it."""
+"""Parses the log formats of common Go loggers into a timestamp, level, message and error."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ ERROR = re.compile(rb'"(?:error|err|panic)": ?"((?:[^"\\]+|\\.)++)')
 """The error among the fields of an entry in JSON."""
 
 GUESSED = "GUESSED"
-"""The level of a line that has none, but reads like an error."""
+"""The level that is assigned to a line that looks like an error but has no log level."""
 
 OS_ERRORS = {
     "too many open files": "descriptors",
@@ -120,7 +120,7 @@ SEVERE_MARKS: tuple[bytes | re.Pattern[bytes], ...] = (
 """Every line with a level in SEVERE has one of these. Searching is much faster than parsing."""
 
 _LEVEL_WITHIN = 100
-"""Bytes that time, process, name and source take before the level."""
+"""The number of bytes at the start of a line that are searched for the log level."""
 
 _SITE = re.compile(
     rb"\s*+(?:\[[^\]\t]{1,60}\]\s++|\S{1,60}+(?: *+\t|  | \| )\s*+){0,6}?"
@@ -170,9 +170,11 @@ STANDARD_FIELDS = frozenset(
 
 
 class Entry(NamedTuple):
-    """A log entry; what it lacks is empty. ``fields`` is the text that has its other fields.
+    """A parsed log line. An attribute is empty if the line does not contain that part.
 
-    ``structured``: it is in JSON or in WuKongIM's console format, and not in free text.
+    ``stamp`` is the timestamp, and ``site`` is the source location, such as "send.go:488".
+    ``fields`` is the raw text that contains the key-value pairs. ``structured`` is true for JSON
+    and for WuKongIM's console format.
     """
 
     stamp: bytes = b""
@@ -185,13 +187,17 @@ class Entry(NamedTuple):
 
     @property
     def words(self) -> str:
-        """Message and error, as one would quote them."""
+        """The message and the error as one string, such as "send failed: connection refused"."""
         parts = dict.fromkeys(filter(None, (self.message, _unquoted(b'"%s"' % self.error))))
         return b": ".join(parts).decode("utf-8", "replace")
 
 
 def parse(text: bytes) -> Entry:
-    """Return the entry in an unwrapped line; without time and level if it is none."""
+    """Parse a log line into its timestamp, level, message and error.
+
+    Remove prefixes from tools such as Docker first, by calling ``unwrap``. Any text is accepted,
+    and the parts that cannot be found are left empty.
+    """
     if console := _CONSOLE.match(text):
         stamp, level, site, message, rest = console.groups(default=b"")
         rest = rest[:_FIELDS_CAP]
@@ -213,7 +219,11 @@ def parse(text: bytes) -> Entry:
 
 
 def os_error(text: bytes) -> str:
-    """Return the remedy's name for an error of the operating system in a text, or ""."""
+    """Search a text for a known operating system error, and return the kind of error.
+
+    For example, "no space left on device" gives "disk_space". Returns an empty string if no known
+    error is found.
+    """
     found = _OS_ERROR.search(text.lower())
     name = _REMEDIES[found[0]] if found else ""
     # Servers deny their users things in the same words, but name no path or port.
@@ -221,18 +231,25 @@ def os_error(text: bytes) -> str:
 
 
 def remedy(text: str) -> str:
-    """Return the remedy's name for an error whose cause is outside the code, or ""."""
+    """Return the name of the advice for an error that is caused by the server's environment.
+
+    For example, a full disk gives "disk_space", and a TLS error gives "certificate". Returns an
+    empty string if the error is not recognized.
+    """
     known = (name for name, signs in _OUTSIDE_THE_CODE.items() if signs.search(text))
     return os_error(text.encode(errors="replace")) or next(known, "")
 
 
 def reads_like_an_error(text: str) -> bool:
-    """Return whether a message has one of the words that errors usually have."""
+    """Return whether a message contains a typical error word, such as "failed" or "refused"."""
     return _says_trouble(text.encode(errors="replace"))
 
 
 def fields(text: bytes) -> list[tuple[str, str, bytes]]:
-    """Return name and value of the fields in a text, and how each is written."""
+    """Extract the JSON fields and ``name=value`` fields from a log line.
+
+    Each field is returned as (name, value, raw text), for example ``("slot", "3", b"slot=3")``.
+    """
     return [
         (m[1].decode(), _unquoted(m[2]).decode("utf-8", "replace"), m[0])
         for pattern in (_JSON_FIELD, _TEXT_FIELD)

@@ -1,8 +1,9 @@
-"""Parses selected metric families from Prometheus text, and computes deltas between scrapes.
+"""Parses Prometheus metrics and calculates how they changed between two scrapes.
 
-client_golang writes families once, in alphabetical order. So a family that does not exist (zero)
-can be told from one that was lost with a part of the file (unknown). The last family is always
-unknown, as it may be truncated.
+A metric family can be absent because the node never exported it, or because part of the file was
+lost. The value is zero in the first case, but unknown in the second. Go's Prometheus client writes
+families in alphabetical order, and the parser uses that order to distinguish the two cases. The
+last family in a file is always treated as unknown, because it could be truncated.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ garbage collection about every second."""
 
 _HEADER = b"\n# TYPE "
 _SAMPLE_CAP, _SCRAPE_SAMPLES_CAP = 50_000, 150_000
-"""Most series in one family, and in all selected families of a scrape."""
+"""The maximum number of series to parse per metric family and per scrape."""
 
 _QUOTED = r'"(?:[^"\\]|\\.)*+"'
 _NUMBER = r"[+-]?(?:\d++\.?+\d*+|\.\d++)(?:e[+-]?\d++)?"
@@ -47,7 +48,10 @@ POINT_BYTES, SERIES_BYTES = 120, 1000
 
 
 class Point(Struct, frozen=True, gc=False):
-    """One series of one scrape. ``series`` is its text as written in the file."""
+    """The value of one Prometheus time series in a scrape.
+
+    ``series`` is the metric name with its labels, exactly as written in the file.
+    """
 
     name: str
     labels: Mapping[str, str]
@@ -57,10 +61,17 @@ class Point(Struct, frozen=True, gc=False):
 
 @dataclass
 class Scrape:
-    """One /metrics scrape. ``families`` has the selected families that exist.
+    """The parsed response of one request to a node's /metrics endpoint.
 
-    ``size`` is the number of their points. ``whole`` means that no part is missing between first
-    and last family, ``cut`` that the file ends in the middle of a line.
+    Attributes:
+        file: The path of the scrape in the bundle.
+        families: The series of each requested metric family that was found.
+        damaged: The names of the requested families that could not be read completely.
+        first_family: The name of the first family in the file.
+        last_family: The name of the last family in the file.
+        whole: True if no gap was detected between the first and the last family.
+        cut: True if the file ends in the middle of a line.
+        size: The total number of parsed series.
     """
 
     file: str
@@ -73,7 +84,11 @@ class Scrape:
     size: int = 0
 
     def known(self, family: str) -> bool:
-        """Return whether a family exists or certainly does not; false if it may have been lost."""
+        """Return whether this scrape has reliable information about a metric family.
+
+        The result is True if the family was parsed, or if the node certainly did not export it. The
+        result is False if the family is damaged or could have been in a lost part of the file.
+        """
         if family in self.damaged:
             return False
         if family in self.families:
@@ -81,7 +96,10 @@ class Scrape:
         return self.whole and self.first_family < family < self.last_family
 
     def points(self, family: str, **labels: str | Sequence[str]) -> list[Point]:
-        """Return the series of a family whose labels match (one value, or any of several)."""
+        """Return the series of a metric family that have the given label values.
+
+        To accept several values for a label, pass a list such as ``result=["error", "timeout"]``.
+        """
         points = list(self.families.get(family, ()))
         for key, value in labels.items():
             wanted = (value,) if isinstance(value, str) else value
@@ -89,7 +107,7 @@ class Scrape:
         return points
 
     def first(self, family: str, **labels: str | Sequence[str]) -> Point | None:
-        """Return the first matching series."""
+        """Return the first series of a metric family that has the given labels, or None."""
         return next(iter(self.points(family, **labels)), None)
 
 
@@ -100,10 +118,17 @@ def parse(
     needles: Mapping[str, bytes] | None = None,
     known: dict[str, Point] | None = None,
 ) -> Scrape:
-    """Parse the given families of a scrape; damaged ones are listed in ``damaged``.
+    """Parse selected metric families from text in the Prometheus exposition format.
 
-    ``needles`` restricts a family to the lines that match a pattern. ``known`` has a point of each
-    series from earlier scrapes, to share their names and labels in memory.
+    Families that cannot be parsed are listed in the ``damaged`` attribute of the result.
+
+    Args:
+        data: The response of the /metrics endpoint.
+        families: The names of the metric families to parse.
+        file: The file name to store in the result.
+        needles: Optional filters. Each entry maps a family name to a regular expression, and only
+            the matching lines of that family are parsed.
+        known: A cache of parsed series. Pass the same dictionary for all scrapes to save memory.
     """
     series = {} if known is None else known
     scrape = Scrape(file, cut=not data.endswith(b"\n"))
@@ -134,7 +159,7 @@ def parse(
 
 
 def is_scrape(start: bytes) -> bool:
-    """Return whether most lines of a text are those of a scrape, or of an excerpt of one."""
+    """Return whether the start of a file consists mostly of Prometheus metric lines."""
     lines = [line.strip() for line in start.decode(errors="replace").splitlines() if line.strip()]
     samples = sum("_" in point.name for point in map(parse_sample, lines) if point)
     comments = sum(line.startswith(("# HELP ", "# TYPE ")) for line in lines)
@@ -197,7 +222,7 @@ def _parse_block(
 
 
 def parse_sample(line: str) -> Point | None:
-    """Return the series and value in a line of a scrape; None if it has none."""
+    """Parse a Prometheus sample such as ``up{job="a"} 1``. Return None for any other line."""
     sample = SAMPLE.fullmatch(line)
     if sample is None:
         return None
@@ -222,9 +247,11 @@ def _unescaped(label: str) -> str:
 
 @dataclass(frozen=True)
 class Histogram:
-    """The observations of a histogram between two scrapes.
+    """The observations that a Prometheus histogram recorded between two scrapes.
 
-    ``buckets`` are (upper bound, observations in that bucket alone), +Inf last.
+    ``count`` is the number of observations, and ``total`` is their sum. ``buckets`` contains (upper
+    bound, count) pairs in ascending order. Unlike in Prometheus, the bucket counts are not
+    cumulative.
     """
 
     count: float
@@ -233,15 +260,16 @@ class Histogram:
 
     @property
     def mean(self) -> float | None:
-        """Mean of the observations, None without any."""
+        """The mean of the observations, or None if the histogram is empty."""
         return self.total / self.count if self.count > 0 else None
 
     def quantile(self, q: float) -> float | None:
-        """Return the q-quantile, interpolated linearly within its bucket as Prometheus does.
+        """Estimate a quantile by linear interpolation, as Prometheus does.
 
-        None when there are too few observations for one to be expected above it (100 for p99):
-        the result would just be the maximum. In the +Inf bucket, the highest finite bound is
-        returned.
+        If the quantile falls in the +Inf bucket, the highest finite bucket bound is returned.
+
+        Returns None if there are too few observations for a meaningful estimate. For example,
+        ``q=0.99`` requires at least 100 observations.
         """
         if self.count * (1 - q) < 1 - 1e-9 or not self.buckets:
             return None
@@ -257,9 +285,10 @@ class Histogram:
         return lower
 
     def share_above(self, bound: float) -> float | None:
-        """Return the share (0 to 1) of the observations above a bound, None without any.
+        """Return the fraction (0 to 1) of the observations that are greater than ``bound``.
 
-        If the bound is inside a bucket, that bucket is not counted: the result is a lower limit.
+        Only buckets that lie entirely above the bound are counted, so the true fraction can be
+        higher. Returns None if the histogram is empty.
         """
         if self.count <= 0:
             return None
@@ -270,9 +299,12 @@ class Histogram:
         return min(1.0, above / self.count)
 
     def without(self, stage: Histogram) -> Histogram:
-        """Return this latency histogram without the requests that also went through ``stage``.
+        """Return a copy of this latency histogram with a subset of its requests removed.
 
-        Each is taken from the lowest bucket possible: it took at least as long as that stage.
+        ``stage`` is the latency histogram of a processing step that only some requests go through.
+        Those requests are removed. Their total latency is unknown, but it is at least the time
+        spent in the step. Each request is therefore removed from the lowest bucket that could
+        contain it.
         """
         buckets, removed = [], 0.0
         for upper, inside in self.buckets:
@@ -300,11 +332,13 @@ def histogram(
     family: str,
     labels: Mapping[str, str | Sequence[str]],
 ) -> Histogram | None:
-    """Return the observations between two scrapes (since the start when ``before`` is None).
+    """Return the observations that a histogram metric recorded between two scrapes.
 
-    Matching series are added up. After a restart (the count went backwards), only the later scrape
-    counts. None when the family is unknown in either scrape, lacks a line, or is inconsistent (a
-    sum or bucket shrank).
+    All series that match the labels are added together. If ``before`` is None or the node restarted
+    between the scrapes, the result covers the time since the node started.
+
+    Returns None if the metric is damaged in either scrape, or if the two scrapes contradict each
+    other.
     """
     if not after.known(family) or (before is not None and not before.known(family)):
         return None
@@ -365,7 +399,15 @@ def increase(
     family: str,
     where: Callable[[Mapping[str, str]], bool] | None = None,
 ) -> tuple[float, list[Point]] | None:
-    """Return the total growth of matching counters, and those that grew, largest growth first."""
+    """Calculate the total increase of a counter metric between two scrapes.
+
+    ``where`` is an optional filter that receives the labels of each series.
+
+    Returns:
+        A pair of the total increase and the series that increased. The series with the largest
+            increase comes first. The result is None if either scrape has incomplete data for the
+            metric.
+    """
     if (every := grown(before, after, family)) is None:
         return None
     chosen = [(by, p) for by, p in every if by > 0 and (where is None or where(p.labels))]
@@ -374,10 +416,13 @@ def increase(
 
 
 def grown(before: Scrape | None, after: Scrape, family: str) -> list[tuple[float, Point]] | None:
-    """Return how much each series of a counter grew.
+    """Calculate the increase of each series of a counter metric between two scrapes.
 
-    One that went backwards was restarted, so that its later value is its growth. None when the
-    family is unknown in either scrape, or a series is missing in the later one.
+    If a counter decreased, the node must have restarted, so the increase is counted from zero.
+
+    Returns:
+        A list of (increase, series) pairs, or None if either scrape has incomplete data for the
+            metric.
     """
     if not after.known(family) or (before is not None and not before.known(family)):
         return None

@@ -14,9 +14,10 @@ COUNTERS = ("messages_sent", "send_errors", "recv_errors")
 
 @dataclass(frozen=True)
 class Sample:
-    """One status sample; ``state`` is None when the simulator did not answer.
+    """The result of one request for the simulator's status.
 
-    ``active_users`` is None when the status lacks it.
+    ``state`` is None if the simulator did not respond. ``active_users`` is None if the response did
+    not include a user count.
     """
 
     row: Row
@@ -32,20 +33,20 @@ class Sample:
 
     @property
     def answered(self) -> float:
-        """When the response arrived (epoch seconds); ``time`` is when the request was sent."""
+        """The time at which the response arrived, in epoch seconds."""
         return self.time + max(0.0, number(self.row.data.get("took_ms")) or 0.0) / 1000
 
     @property
     def total(self) -> float:
-        """Sum of the traffic counters; under load it grows with each update."""
+        """The sum of the sent messages, send errors and receive errors so far."""
         return self.sent + self.send_errors + self.recv_errors
 
 
 def samples(bundle: EvidenceFiles) -> list[Sample]:
-    """Return the samples of status.jsonl that have a time, in time order.
+    """Return the simulator's status samples from status.jsonl in chronological order.
 
-    A response with a missing or invalid traffic counter counts as damaged: the counter is unknown
-    then, not zero.
+    Rows without a timestamp are skipped. Responses with a missing or invalid traffic counter are
+    also skipped, so that an unknown count is never mistaken for zero.
     """
     return bundle.once("status", lambda: _read(bundle))[0]
 
@@ -86,5 +87,5 @@ def _read(bundle: EvidenceFiles) -> tuple[list[Sample], list[int]]:
 
 
 def effective_config(bundle: EvidenceFiles) -> dict[str, Any]:
-    """Return the configuration that the simulator reported, {} if it never did."""
+    """Return the configuration that the simulator reported, or ``{}`` if it reported none."""
     return next((sample.config for sample in samples(bundle) if sample.config), {})

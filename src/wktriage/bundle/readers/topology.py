@@ -1,7 +1,8 @@
-"""topology.json as evidence: it may be old, damaged or hostile, so every field may be unknown.
+"""Reads the untrusted topology.json of a bundle.
 
-:mod:`wktriage.core.topology` is the strict form for a running stack. Its commands and URLs are left
-out here, so that nothing can run or call what a bundle says.
+The file could be outdated, damaged or malicious, so every field is optional. Commands and URLs are
+never loaded, which prevents a bundle from making wktriage run a program or send a request. To read
+the topology of a running cluster, use :mod:`wktriage.core.topology`.
 """
 
 from __future__ import annotations
@@ -17,18 +18,18 @@ NAME_CAP = 253
 """Longest node name, in characters: the limit for host names."""
 
 NODES_CAP = 5_000
-"""Most nodes that are read of a cluster."""
+"""The maximum number of nodes to read from a topology."""
 
 
 class RecordedHandle(msgspec.Struct, frozen=True):
-    """Whether a node was a container or a process, and the container's name."""
+    """Records how a node was run, such as "container" or "process", and its container name."""
 
     kind: str | None = None
     name: str | None = None
 
 
 class RecordedNode(msgspec.Struct, frozen=True):
-    """A node, or the simulator."""
+    """A node or load generator, as described in a bundle's topology.json."""
 
     name: str = ""
     id: int | None = None
@@ -38,10 +39,11 @@ class RecordedNode(msgspec.Struct, frozen=True):
 
 
 class RecordedTopology(msgspec.Struct, frozen=True):
-    """The cluster of a bundle.
+    """The description of the cluster in a bundle's topology.json.
 
-    ``pasted``: it was generated for standalone files, and ``unread`` lists the skipped ones.
-    ``capabilities`` names what was detected in the server's binary; see ``core/versions.py``.
+    ``pasted`` is true if the bundle was created from standalone files instead of a run. In that
+    case, ``unread`` has a message for each skipped file. ``capabilities`` lists the
+    version-specific features of the server, which are defined in ``core/versions.py``.
     """
 
     driver: str = ""
@@ -56,7 +58,10 @@ class RecordedTopology(msgspec.Struct, frozen=True):
 
 
 def read(files: EvidenceFiles) -> RecordedTopology:
-    """Return what is valid in a bundle's topology; nodes without a valid name are left out."""
+    """Read a bundle's topology.json.
+
+    Invalid fields get their default values. Nodes without a valid name are omitted.
+    """
     document = files.read_json("topology.json") or {}
     entries, sim = document.pop("nodes", None), document.pop("sim", None)
     workers = document.pop("workers", None)

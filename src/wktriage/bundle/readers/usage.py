@@ -21,13 +21,14 @@ T = TypeVar("T")
 SIM = "wk-sim"
 _WORKER = re.compile(r"wk-sim\d{1,4}")
 _NAME_CAP = 128
-"""Characters that are used of a container's name."""
+"""Container names are truncated to this number of characters."""
 
 
 class UsageSample(Struct, frozen=True):
-    """One sample. ``cpu_cores`` is the mean since the previous sample (None when unknown).
+    """The resource usage and state of a container or process at one point in time.
 
-    ``counters`` are totals from Linux, by their names in the rows.
+    ``cpu_cores`` is the average number of cores used since the previous sample, or None if unknown.
+    ``counters`` maps the names of Linux kernel counters to their cumulative values.
     """
 
     time: float = 0.0
@@ -49,24 +50,24 @@ class UsageSample(Struct, frozen=True):
 
 @dataclass
 class Usage:
-    """All samples of one container or process, in file order."""
+    """All resource usage samples of one container or process, in chronological order."""
 
     file: str
     samples: list[UsageSample] = field(default_factory=list)
 
     def within(self, start: float, end: float) -> list[UsageSample]:
-        """Return the samples of a time span, both ends included."""
+        """Return the samples for which ``start <= time <= end``. Times are in epoch seconds."""
         return [s for s in self.samples if start <= s.time <= end]
 
 
 class Busy:
-    """The times at which nodes used more CPU than ``above`` (cores).
+    """An index of the times at which each node's CPU usage exceeded a threshold.
 
-    ``sampled`` is the number of nodes with samples.
+    The ``sampled`` attribute is the number of nodes that have at least one sample.
     """
 
     def __init__(self, samples: Mapping[str, Sequence[UsageSample]], above: float) -> None:
-        """Find the busy samples; ``samples`` is by node."""
+        """Index the samples of each node. ``above`` is the CPU threshold in cores."""
         self.sampled = sum(bool(of_node) for of_node in samples.values())
         self._moments = sorted(
             (s.time, node)
@@ -76,7 +77,7 @@ class Busy:
         )
 
     def near(self, node: str, moment: float) -> bool:
-        """Return whether another node was busy within 2 s."""
+        """Return whether any node except the given node was busy within 2 seconds of ``moment``."""
         start = bisect_left(self._moments, (moment - 2.0, ""))
         for at in range(start, len(self._moments)):
             time, name = self._moments[at]
@@ -89,9 +90,10 @@ class Busy:
 
 @lru_cache(maxsize=10_000)
 def owner(name: str, known: frozenset[str]) -> str | None:
-    """Return the node or simulator in a container name such as ``wk-wk-node1-1``.
+    """Return the name of the node or simulator that a container belongs to.
 
-    If several match, the longest name wins.
+    For example, the container "wk-wk-node1-1" belongs to "wk-node1". The result is the longest name
+    in ``known`` that is part of the container name, or None if no name matches.
     """
     name = name.lstrip("/")[:_NAME_CAP]
     cuts = [i for i, c in enumerate(name) if c in "-_"]
@@ -111,15 +113,16 @@ def senders(bundle: EvidenceFiles) -> tuple[str, ...]:
 
 
 def read(bundle: EvidenceFiles, nodes: Iterable[str]) -> dict[str, Usage]:
-    """Return the usage of ``nodes`` and ``wk-sim`` by name.
+    """Return a mapping from each node or load generator name to its resource usage samples.
 
-    It comes from resources.jsonl, or from docker-stats.jsonl in a plain bundle.
+    The samples are read from resources.jsonl. If that file is missing or empty, docker-stats.jsonl
+    is read instead.
     """
     return bundle.once("usage", lambda: _read(bundle, nodes))
 
 
 def events(bundle: EvidenceFiles, nodes: Iterable[str]) -> dict[str, list[Row]]:
-    """Return the container events of ``nodes`` and ``wk-sim`` by name."""
+    """Return a mapping from each node or simulator name to the events of its container."""
     found = rows(bundle, "events.jsonl")
     return bundle.once("events", lambda: _by_name(found, nodes, lambda _, row: row))
 

@@ -24,13 +24,14 @@ COMMANDS = {name: module for module, names in MODULES.items() for name in names.
 
 
 class Commands(click.Group):
-    """A group that imports subcommands on demand, since some don't need Ansible.
+    """A Click group that imports each subcommand only when it is needed.
 
-    A value in ``commands`` is either a command or the name of the module that defines it.
+    Lazy imports let simple subcommands start without loading Ansible. Each value in the
+    ``commands`` dictionary is either a command or the name of the module that defines the command.
     """
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        """Import and return a subcommand; None for an unknown name."""
+        """Import and return the named subcommand, or return None if it does not exist."""
         name = "check" if cmd_name == "doctor" else cmd_name  # its name in other tools
         entry = cast("click.Command | str | None", self.commands.get(name))
         if not isinstance(entry, str):
@@ -41,10 +42,10 @@ class Commands(click.Group):
 
 
 class Sections(Commands):
-    """The top group, whose help is ordered by what the user wants to do."""
+    """The top-level Click group, whose ``--help`` output groups the subcommands by task."""
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the commands under their headings."""
+        """Write the list of subcommands for ``--help``, with a heading above each section."""
         width = max(map(len, self.commands))
         for heading, names in SECTIONS.items():
             rows = [

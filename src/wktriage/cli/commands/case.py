@@ -1,4 +1,4 @@
-"""``wktriage case``: show cases, and check whether one allows a code change."""
+"""The ``wktriage case`` commands, which show cases and check if a code change is justified."""
 
 from __future__ import annotations
 

@@ -302,9 +302,12 @@ def explain(bundle: Sequence[Path], everything: bool, element: str | None, as_js
 def chosen(
     causes: Sequence[CheckedCause], *, everything: bool, element: str | None
 ) -> list[CheckedCause]:
-    """Return the cause named ``element``, all causes, or by default the matching causes.
+    """Select the causes that ``wktriage explain`` prints.
 
-    Raises UsageError for an unknown name.
+    By default, only the causes that match the evidence are returned. Set ``everything`` to get all
+    causes, or set ``element`` to the name of a single cause.
+
+    Raises UsageError if no cause has that name.
     """
     if element is not None:
         named = [cause for cause in causes if cause["element"] == element]
@@ -316,7 +319,10 @@ def chosen(
 
 
 def compared(causes: Sequence[CheckedCause]) -> list[str]:
-    """Return causes as lines with values, limits and citations."""
+    """Format a list of causes as lines of text for ``wktriage explain``.
+
+    Each cause is followed by indented lines that show its measured values, thresholds and evidence.
+    """
     from wktriage.report.summary import location
 
     lines: list[str] = []

@@ -1,4 +1,4 @@
-"""``wktriage runs``: list, remove, complete and compare runs."""
+"""The ``wktriage runs`` commands, which list, remove and compare runs and fetch their evidence."""
 
 from __future__ import annotations
 

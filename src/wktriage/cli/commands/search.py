@@ -21,7 +21,7 @@ from wktriage.run.reproduce import Options
 
 
 def command_of(name: str) -> click.Command:
-    """Return the command of the search with this name."""
+    """Build the Click command for the named search, such as "bisect"."""
     search = searches.named(name)
 
     def run(**options: list[str]) -> int:

@@ -1,4 +1,4 @@
-"""``wktriage open|export|scenarios``: show a report, export a run, list scenarios."""
+"""The commands ``wktriage open``, ``wktriage export`` and ``wktriage scenarios``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``wktriage triage|check|teardown``: run playbooks, and return exit codes."""
+"""The ``triage``, ``check`` and ``teardown`` commands, which run Ansible playbooks."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""What follows from a diagnosis: the next experiment, hard stops, and fix eligibility."""
+"""Recommends the next experiment after a diagnosis, and warns against premature steps."""

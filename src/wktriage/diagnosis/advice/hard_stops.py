@@ -1,7 +1,10 @@
-"""Finds the hard stops of a verdict: rules about what the user must not do after this run.
+"""Determines which hard stops apply after a run.
 
-The hard stops that refuse to start a run or an experiment are in ``run/baseline.py`` and
-``trials/designs/validation.py``.
+A hard stop tells the user to solve a basic problem before going further. For example, the user must
+not tune the servers while the load generator is the bottleneck.
+
+This module only lists hard stops for the verdict. The code that refuses to start a run or an
+experiment is in ``run/baseline.py`` and ``trials/designs/validation.py``.
 """
 
 from __future__ import annotations
@@ -18,7 +21,11 @@ CITATIONS_PER_SIGNAL = 2
 
 
 class Stop(NamedTuple):
-    """A hard stop. ``needs_clean_run`` is true if a clean run is needed for comparison."""
+    """A hard stop, which tells the user to solve a basic problem before going further.
+
+    ``needs_clean_run`` is true if the user should repeat the run with empty data directories and
+    compare the results.
+    """
 
     name: StopName
     citations: list[Citation]
@@ -28,10 +35,14 @@ class Stop(NamedTuple):
 def applicable(
     signals: SignalSet, *, category: str, scenario: str, client_limited: bool, isolate: bool
 ) -> list[Stop]:
-    """Return the hard stops that apply to a run.
+    """Return the hard stops for a run, such as "fix the baseline before tuning".
 
-    Set ``client_limited`` if the simulator was at a limit, even if the verdict names another cause.
-    Set ``isolate`` if the isolated scenarios must run next.
+    Args:
+        signals: The values measured in the run.
+        category: The type of problem that was diagnosed.
+        scenario: The name of the scenario that was run.
+        client_limited: Whether the load generator reached one of its own limits.
+        isolate: Whether the next step is to run person traffic and group traffic separately.
     """
     if signals.value("fault_took_effect"):
         return []  # Errors are expected, and such a run is neither a baseline nor a load test.
@@ -55,7 +66,7 @@ def applicable(
 
 
 def before_code(stops: Iterable[HardStop]) -> bool:
-    """Return whether one of these hard stops forbids experiments on the code for now."""
+    """Return whether the user must resolve a hard stop before experimenting with server code."""
     return any(stop["id"] in ("client_is_the_limit", "isolate_before_mixed") for stop in stops)
 
 

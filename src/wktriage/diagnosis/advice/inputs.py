@@ -1,4 +1,4 @@
-"""Reads the inputs of a run from its bundle, as the starting point for the next experiment."""
+"""Reads the workload and settings of a finished run, so that an experiment can reuse them."""
 
 from __future__ import annotations
 
@@ -35,9 +35,11 @@ _REFUSED_SETTING = re.compile(r"unknown config env:? \"?(WK_[A-Z0-9_]{1,80})")
 
 @dataclass(frozen=True)
 class RunInputs:
-    """The inputs of a run. ``duration`` is the length of the measurement window in seconds.
+    """The scenario, workload and settings with which a run was started.
 
-    ``connect_rate`` is in users per second, None for the simulator's default.
+    Attributes:
+        duration: The length of the measurement in seconds.
+        connect_rate: The number of users that connect per second. None selects the default rate.
     """
 
     scenario: str
@@ -76,7 +78,7 @@ class RunInputs:
 
     @property
     def isolates(self) -> tuple[str, ...]:
-        """The names of the scenarios that each run one part of this scenario's traffic."""
+        """The names of the scenarios that test each part of this run's traffic separately."""
         return tuple(self.definition.isolates) if self.definition else ()
 
     @property
@@ -91,7 +93,10 @@ class RunInputs:
 
 
 def read_inputs(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False) -> RunInputs:
-    """Return a run's inputs. Set ``attached`` if wktriage did not start the cluster."""
+    """Read the scenario, workload and settings of a run from its bundle.
+
+    Pass ``attached=True`` if wktriage did not start the cluster.
+    """
     scenario = scenario_of(bundle)
     accumulated = signal_set.value("mode_accumulated")
     seconds = signal_set.value("window_seconds")
@@ -124,7 +129,12 @@ def read_inputs(bundle: Bundle, signal_set: SignalSet, *, attached: bool = False
 
 
 def scenario_of(bundle: Bundle) -> scenarios.Scenario:
-    """Return the bundle's scenario, or fall back to an installed one and record the fallback."""
+    """Return the scenario definition that is stored in a bundle.
+
+    If the bundle has no valid definition, the installed scenario with the same name is used. If the
+    name is unknown, the ``custom`` scenario is used. Both fallbacks add a note to
+    ``bundle.inferred``.
+    """
     return bundle.once("scenario", lambda: _scenario(bundle))
 
 

@@ -1,7 +1,8 @@
-"""Proposes the next experiment: one hypothesis, and the experiment that can refute it.
+"""Proposes an experiment that tests the suspected cause of a problem.
 
-Isolated scenarios come before mixed ones, and workload before configuration before code. An
-experiment changes exactly one variable.
+Each experiment changes exactly one variable. Workload changes are tried first, then configuration
+changes, and finally code changes. If a mix of person and group traffic overloads the cluster, the
+first step is to run each type of traffic separately.
 """
 
 from __future__ import annotations
@@ -47,7 +48,10 @@ CLEAN_DATA_ROOT = ".data-clean"
 
 
 class Variation(NamedTuple):
-    """The one variable of an experiment, and the command of the run with its new value."""
+    """The variable that an experiment changes, with its old and new values.
+
+    ``command`` is the shell command that starts a run with the new value.
+    """
 
     kind: str
     variable: str
@@ -58,16 +62,17 @@ class Variation(NamedTuple):
 
 @dataclass(frozen=True)
 class ProposedStep:
-    """A hypothesis with the experiment that tests it.
+    """A suspected cause and the experiment that is proposed to test it.
 
     Attributes:
-        hypothesis: The name of an entry in ``knobs/hypotheses.yml``.
-        by: Who makes the change.
-        check: For a manual change, the condition that confirms it in the next run.
+        hypothesis: The name of the suspected cause in ``knobs/hypotheses.yml``.
+        by: Who makes the change. The value "harness" stands for wktriage itself.
+        check: The condition that the next run must meet to show that a manual change was made.
         experiment: The command that runs the whole experiment.
         knob: The setting that the experiment changes.
-        expect: The condition that the experiment tests.
-        isolated_run: The command that runs each kind of traffic alone, if that must come first.
+        expect: The condition that should be true after the change.
+        isolated_run: The command that runs person traffic and group traffic separately. The value
+            is None if separate runs are not needed.
     """
 
     hypothesis: str
@@ -91,10 +96,16 @@ def propose(
     function: str = "",
     isolate: bool = False,
 ) -> ProposedStep:
-    """Return the next step after a run, given the hypothesis ``name`` for its cause.
+    """Choose the experiment that the user should run next.
 
-    ``suspect`` is a setting that may be the cause: it is reset before anything else is tried.
-    ``isolate`` proposes the isolated scenarios first. For the rest, see :func:`step_of`.
+    Args:
+        name: The name of the hypothesis to test, from ``knobs/hypotheses.yml``.
+        run: The workload and settings of the diagnosed run.
+        suspect: A non-default setting that may have caused the problem. If a setting is given, the
+            experiment restores its default, and ``name`` and ``isolate`` are ignored.
+        seen: The values measured in the diagnosed run.
+        function: The name of the suspected Go function, if any.
+        isolate: Whether to propose separate runs for person traffic and group traffic first.
     """
     if suspect is not None:
         name = setting_hypothesis(suspect)
@@ -115,10 +126,15 @@ def propose(
 def step_of(
     name: str, run: RunInputs, suspect: Setting | None, seen: SignalSet | None, function: str
 ) -> ProposedStep:
-    """Return the experiment for the hypothesis ``name``, without considering other hypotheses.
+    """Build the experiment that tests one specific hypothesis.
 
-    ``function`` is the suspected function, or "". ``seen`` has the run's signals, which are used to
-    choose an expectation that the run does not meet yet.
+    Args:
+        name: The name of the hypothesis in ``knobs/hypotheses.yml``.
+        run: The workload and settings of the diagnosed run.
+        suspect: A non-default setting that may have caused the problem.
+        seen: The values measured in the diagnosed run. The experiment's goal is a condition that
+            these values do not meet yet.
+        function: The name of the suspected Go function, or an empty string.
     """
     entry = knobs.hypotheses()[name]
     plan = entry.experiment
@@ -144,17 +160,26 @@ def step_of(
 
 
 def must_isolate(run: RunInputs) -> bool:
-    """Return whether the isolated scenarios must run before any other experiment."""
+    """Return whether a run mixes person and group traffic that should be tested separately.
+
+    Baseline scenarios are never split, because they must pass before any other scenario is run.
+    """
     return run.mixed and run.scenario not in BASELINES
 
 
 def investigation(run: RunInputs, function: str | None = None) -> str:
-    """Return the command that tests ``function``, by default the run's cause in the code."""
+    """Return the ``wktriage investigate`` command line for a suspected Go function.
+
+    If ``function`` is None, the command chooses the function from the run's verdict.
+    """
     return commands.line("wktriage", "investigate", bundle=run.bundle, function=function)
 
 
 def regression(run: RunInputs) -> str:
-    """Return the command that compares the code of a run with that of its reference."""
+    """Return the ``wktriage regress`` command line that compares two builds.
+
+    The command compares the build used in ``run`` with the build used in the earlier reference run.
+    """
     (base, head), known = run.builds, run.scenario in scenarios.names()
     name = run.scenario if known else scenarios.CUSTOM
     own_load = name == scenarios.adjustable(name)
@@ -186,9 +211,14 @@ def _holds(text: str, seen: SignalSet) -> Tri:
 
 
 def unmet(expect: str | None, seen: SignalSet | None) -> str | None:
-    """Return the first expectation that the run does not meet, or None.
+    """Choose a goal for an experiment by finding a condition that the run currently fails.
 
-    ``expect`` is that of the hypothesis. Expectations with unknown signals are skipped.
+    The condition in ``expect`` is tried first, followed by the general conditions in ``SYMPTOMS``.
+    Each condition is evaluated against the measurements in ``seen``.
+
+    Returns:
+        The first condition that is known to be false, or None if there is no such condition. If
+            ``seen`` is None, ``expect`` is returned unchanged.
     """
     if seen is None:
         return expect
@@ -197,7 +227,7 @@ def unmet(expect: str | None, seen: SignalSet | None) -> str | None:
 
 
 def setting_hypothesis(suspect: Setting) -> str:
-    """Return the hypothesis that a setting is the cause."""
+    """Return the name of the hypothesis that blames the problem on the given setting."""
     return SHIPPED if suspect.kind == "config" else OWN
 
 

@@ -1,4 +1,4 @@
-"""Derives the advice from a decision: the hypothesis, its experiment, and the hard stops."""
+"""Turns a diagnosis into advice about which experiment to run and which steps to avoid."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ _KINDS_WITHOUT_SETTING = ("run", "event", "link")
 
 @dataclass(frozen=True, kw_only=True)
 class Advice:
-    """What to do after a run, and what not to do."""
+    """The experiment to run next, and warnings about steps that would be premature."""
 
     hypothesis: str
     """The name of the entry in knobs/hypotheses.yml that fits the diagnosis."""
@@ -51,7 +51,11 @@ class Advice:
 
 
 def advise(decision: Decision, run: inputs.RunInputs, hypothesis: str) -> Advice:
-    """Return the experiment that tests a hypothesis on a run, and what must not be done yet."""
+    """Build the advice for a diagnosed run.
+
+    The advice contains the next experiment, the settings that may have caused the problem, and
+    warnings about steps that would be premature.
+    """
     observed, diagnosis = decision.observed, decision.diagnosis
     differing = settings.differing(run.definition, run.workload, run.node_env)
     suspects = _suspect_settings(decision, differing)
@@ -79,7 +83,11 @@ def advise(decision: Decision, run: inputs.RunInputs, hypothesis: str) -> Advice
 
 
 def choose_hypothesis(decision: Decision, run: inputs.RunInputs, compared: Compared | None) -> str:
-    """Return the hypothesis to test. Without a cause, it is chosen by the slow stage."""
+    """Return the name of the hypothesis that the next experiment should test.
+
+    The hypothesis normally follows from the diagnosed cause. If the cause is unknown, the choice
+    depends on the processing stage in which messages spend the most time.
+    """
     diagnosis = decision.diagnosis
     if diagnosis.code is not None:
         return "code_wait" if diagnosis.code.kind in WAITS else f"code_{diagnosis.code.kind}"

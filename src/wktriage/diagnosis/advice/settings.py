@@ -20,11 +20,12 @@ VALUE_CHARACTERS = 60
 
 @dataclass(frozen=True)
 class Setting:
-    """A setting that differs from the shipped configuration, or from the scenario's workload.
+    """A server or workload setting that differs from its default.
 
-    ``shipped`` is the default value, or None if it is unknown. ``kind`` is "config" for a node
-    setting, or "workload". ``components`` lists the affected components, and is empty if they are
-    unknown.
+    Attributes:
+        kind: "config" for a server setting, or "workload" for a load generator setting.
+        shipped: The default value, or None if the default is unknown.
+        components: The components that the setting is known to affect.
     """
 
     name: str
@@ -48,9 +49,10 @@ class Setting:
 def differing(
     scenario: scenarios.Scenario | None, workload: Mapping[str, Any], node_env: Mapping[str, str]
 ) -> list[Setting]:
-    """Return the settings that differ from the defaults: first the nodes', then the workload's.
+    """Return the server and workload settings that differ from their defaults.
 
-    A custom scenario has no default workload.
+    Server settings are listed first. Workload settings are compared with the values in
+    ``scenario``. A custom scenario has no default workload, so only its server settings are listed.
     """
     by_env = {knob.env: knob for knob in knobs.load().values() if knob.kind == "config"}
     settings = []
@@ -81,11 +83,15 @@ def _setting(
 def suspects(
     settings: Sequence[Setting], component: str, reach: Collection[str], *, by_load: bool = True
 ) -> list[Setting]:
-    """Return the settings that may cause the symptom, most likely first.
+    """Return the settings that may have caused a problem, starting with the most likely.
 
-    ``reach`` are the components that can cause it. Workload settings only count if load or
-    contention is the cause (``by_load``). Settings that affect the verdict's ``component`` come
-    first, and workload comes before configuration. Unknown settings may affect any component.
+    Args:
+        settings: The settings that differ from their defaults.
+        component: The component that the verdict blames. Settings that affect it are listed first.
+        reach: All components that could be involved. A setting is omitted if it is known to affect
+            only other components.
+        by_load: Whether the problem is overload or contention. If false, workload settings are
+            omitted.
     """
     reaching = [
         setting

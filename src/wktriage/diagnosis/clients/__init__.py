@@ -1,5 +1,9 @@
-"""Checks the history that the verifying client recorded, following the method of Jepsen.
+"""Checks that the cluster stored and delivered every test message correctly.
 
-``history`` indexes the events, ``recovery`` measures how long a fault disrupted each channel,
-``checkers`` finds anomalies, and ``verification`` applies all three to a bundle.
+As in a Jepsen test, a client records all of its operations, and the record is checked afterwards.
+
+- ``history`` indexes the recorded events.
+- ``checkers`` finds anomalies, such as lost or duplicate messages.
+- ``recovery`` measures how long an injected fault disrupted each channel.
+- ``verification`` runs all of these steps for a bundle.
 """

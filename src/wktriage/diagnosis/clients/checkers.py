@@ -1,7 +1,11 @@
-"""The checkers: one pure function for each property that WuKongIM promises to its clients.
+"""Finds lost, duplicate, reordered and misdelivered messages in the client's recorded events.
 
-A checker yields every violation in a history, with the few events that prove it. A send without
-an acknowledgement may or may not be stored, and neither result is a violation.
+Each checker is a pure function that tests one of WuKongIM's guarantees. It yields every violation
+together with the events that prove it. If a send was never acknowledged, the servers are free to
+store or drop the message.
+
+At the end of a run, the client sends *barrier* messages to mark the end of each channel. It then
+reads every channel from every node. These reads are called the *final reads*.
 """
 
 from __future__ import annotations
@@ -19,11 +23,14 @@ from wktriage.diagnosis.clients.history import ChannelHistory, ClientHistory, Se
 
 
 class Violation(NamedTuple):
-    """One violation of a property by the message with this client_msg_no.
+    """A case in which the cluster mishandled a message, for example by losing it.
 
-    The last of the ``events`` shows it, and the earlier ones show what was expected. ``example``
-    names the sentence in ``verdict/wording/client.yml`` that describes these events. ``live``
-    lists the messages involved if only live delivery is affected, which a fault may disrupt.
+    Attributes:
+        example: The key of the text in ``verdict/wording/client.yml`` that describes the violation.
+        message: The ``client_msg_no`` of the message.
+        events: The recorded events that prove the violation. The last event shows what went wrong.
+        live: The messages involved, if the violation only affects real-time delivery. Such
+            violations are tolerated during an injected fault.
     """
 
     example: str
@@ -34,7 +41,11 @@ class Violation(NamedTuple):
 
 
 def lost_messages(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the acknowledged messages that no node returns, although one returns a later one."""
+    """Yield a violation for each acknowledged message that the cluster lost.
+
+    A message is lost if it is missing from every node at the end of the run, although at least one
+    node returns a later message from the same channel.
+    """
     for name, channel in history.channels.items():
         for message, proof in _absent(history, channel):
             if proof is not None:
@@ -42,7 +53,10 @@ def lost_messages(history: ClientHistory) -> Iterator[Violation]:
 
 
 def unverified_messages(history: ClientHistory) -> Iterator[SentMessage]:
-    """Yield the acknowledged messages that may be lost, or may only be unreadable so far."""
+    """Yield the acknowledged messages that are missing from storage but not proven to be lost.
+
+    No node returned a later message from the same channel either, so the nodes may just be lagging.
+    """
     for channel in history.channels.values():
         for message, proof in _absent(history, channel):
             if proof is None and not message.send.barrier:
@@ -50,7 +64,7 @@ def unverified_messages(history: ClientHistory) -> Iterator[SentMessage]:
 
 
 def messages_stored_twice(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the messages that one read returns more than once."""
+    """Yield a violation for each message that appears more than once in a stored channel."""
     for name, channel in history.channels.items():
         repeated: dict[str, Read] = {}
         for read in channel.reads:
@@ -62,7 +76,10 @@ def messages_stored_twice(history: ClientHistory) -> Iterator[Violation]:
 
 
 def sequence_conflicts(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the messages that have another message's sequence number, or two different numbers."""
+    """Yield a violation for each message with an inconsistent sequence number.
+
+    Two messages in a channel must not share a number, and a message's number must never change.
+    """
     # A message that is stored twice has two numbers, but its own checker reports that.
     stored_twice = {violation.message for violation in messages_stored_twice(history)}
     owners: dict[tuple[str, int], tuple[str, Event]] = {}
@@ -79,7 +96,11 @@ def sequence_conflicts(history: ClientHistory) -> Iterator[Violation]:
 
 
 def divergent_messages(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the messages on which the final reads of two nodes disagree, except for barriers."""
+    """Yield a violation for each stored message that differs between nodes at the end of a run.
+
+    A message also differs if one node has it and another does not. A node is allowed to lag behind
+    only by unacknowledged messages and by the client's end-of-run markers (barriers).
+    """
     for name, channel in history.channels.items():
         reads = [(read, set(read.messages)) for read in channel.final_reads]
         found: dict[str, Violation] = {}
@@ -92,7 +113,11 @@ def divergent_messages(history: ClientHistory) -> Iterator[Violation]:
 
 
 def stale_reads(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the messages that a read missed after their acknowledgement, but that appear later."""
+    """Yield a violation for each message that was temporarily unreadable.
+
+    A read is stale if it started after a message was acknowledged but did not return the message.
+    Only messages that are readable at the end of the run are reported here.
+    """
     for name, channel in history.channels.items():
         final = {stored.message for read in channel.final_reads for stored in read.messages}
         stale: dict[SentMessage, Read] = {}
@@ -109,7 +134,7 @@ def stale_reads(history: ClientHistory) -> Iterator[Violation]:
 
 
 def wrong_receivers(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the messages that reached a non-member, or the history of another channel."""
+    """Yield a violation for each message sent to a non-member or stored in the wrong channel."""
     for delivery in history.deliveries:
         receiver = history.connections[delivery.connection]
         if _is_stranger(history, delivery):
@@ -123,7 +148,7 @@ def wrong_receivers(history: ClientHistory) -> Iterator[Violation]:
 
 
 def wrong_payloads(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the deliveries and stored messages whose content is not what was sent."""
+    """Yield a violation whenever a delivered or stored message differs from the sent message."""
     for delivery in history.deliveries:
         if _is_stranger(history, delivery):
             continue
@@ -143,7 +168,10 @@ def wrong_payloads(history: ClientHistory) -> Iterator[Violation]:
 
 
 def membership_violations(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the deliveries to removed members, and those that new members did not get."""
+    """Yield a violation whenever the cluster ignored a change to a group's members.
+
+    Either a removed member still received a message, or a new member did not receive a message.
+    """
     # The latest delivery is the best example, because it shows that the change was not just slow.
     for delivery in reversed(history.deliveries):
         if message := history.messages.get(delivery.message):
@@ -172,9 +200,10 @@ def reordered_messages(history: ClientHistory) -> Iterator[Violation]:
 
 
 def duplicate_deliveries(history: ClientHistory) -> Iterator[Violation]:
-    """Yield the deliveries of a message that a connection had received already.
+    """Yield a violation whenever a connection received the same message too many times.
 
-    The servers may deliver a message once for each attempt to send it.
+    One copy is allowed per send attempt. For example, if the sender retried once, only the third
+    copy and later copies are violations.
     """
     received: dict[tuple[int, str], list[Delivery]] = defaultdict(list)
     for delivery in history.deliveries:

@@ -34,7 +34,10 @@ MAX_CHANNELS = 500
 
 
 class ExpectedDelivery(NamedTuple):
-    """A connection that had to receive a message, and the first delivery to its user, if any."""
+    """A connection that should have received a message.
+
+    ``delivery`` records when the user first received the message. It is None if nothing arrived.
+    """
 
     receiver: Connect
     delivery: Delivery | None
@@ -42,7 +45,10 @@ class ExpectedDelivery(NamedTuple):
 
 @dataclass(slots=True, eq=False)
 class SentMessage:
-    """The events of one message. ``received`` has the first delivery to each user."""
+    """All recorded events for one message, from sending to delivery.
+
+    ``received`` maps each receiving user to the first delivery of the message to that user.
+    """
 
     send: Send
     attempts: list[Attempt] = field(default_factory=list)
@@ -58,7 +64,10 @@ class SentMessage:
 
     @property
     def outcome(self) -> Literal["acknowledged", "rejected", "unknown"]:
-        """The result of the send. It is unknown if an attempt was never answered."""
+        """Whether the send was acknowledged, was rejected, or has an unknown result.
+
+        One acknowledgement is enough. A send counts as rejected only if every attempt was rejected.
+        """
         if self.acks:
             return "acknowledged"
         return "rejected" if len(self.rejects) >= max(1, len(self.attempts)) else "unknown"
@@ -66,7 +75,10 @@ class SentMessage:
 
 @dataclass
 class ChannelHistory:
-    """The messages and reads of one channel in order, and the membership changes by user."""
+    """The messages, reads and membership changes that the client recorded for one channel.
+
+    All lists are in chronological order. ``changes`` has a separate list for each user.
+    """
 
     created: Channel
     messages: list[SentMessage] = field(default_factory=list)
@@ -85,21 +97,25 @@ class ChannelHistory:
 
     @cached_property
     def final_reads(self) -> list[Read]:
-        """The last successful read from each node after the barrier messages."""
+        """Each node's last successful read of this channel, taken after all sending had ended."""
         by_node = {read.node: read for read in self.reads if read.final and read.error is None}
         return list(by_node.values())
 
     def last_change(self, user: str, before: float) -> Membership | None:
-        """Return the last change of a user's membership that was requested before a time."""
+        """Return the latest request to add or remove a user, or None if there is no request.
+
+        Requests that started later than the timestamp ``before`` are ignored.
+        """
         for change in reversed(self.changes.get(user, ())):
             if change.started <= before:
                 return change
         return None
 
     def is_member(self, user: str, start: float, end: float) -> bool | None:
-        """Return whether a user was a member for a whole period.
+        """Return whether a user was a member of the channel from ``start`` to ``end``.
 
-        The result is None if a change overlapped the period or had an unknown result.
+        Returns None if the answer is uncertain. This happens if the user was added or removed
+        during the period, or if the last request to add or remove the user returned an error.
         """
         change = self.last_change(user, end)
         if change is None:
@@ -108,13 +124,18 @@ class ChannelHistory:
 
 
 class ClientHistory:
-    """The index of a sequence of events."""
+    """The events that the verifying client recorded, indexed by message, channel and connection."""
 
     def __init__(self, events: Sequence[Event], deadline: float, end: float | None = None) -> None:
-        """Index the events that were recorded until ``end``, by default the time of the last one.
+        """Validate and index the recorded events.
 
-        ``deadline`` is the time in seconds that an acknowledgement or a delivery may take.
-        Raises UnusableHistoryError if the client cannot have recorded these events.
+        Args:
+            events: The events in chronological order.
+            deadline: The maximum time for an acknowledgement or a delivery, in seconds.
+            end: The time at which recording stopped. The default is the time of the last event.
+
+        Raises:
+            UnusableHistoryError: The events contradict each other or are too many to check.
         """
         self.events, self.deadline = events, deadline
         self.channels: dict[str, ChannelHistory] = {}
@@ -137,7 +158,7 @@ class ClientHistory:
 
     @cached_property
     def scheduled(self) -> list[SentMessage]:
-        """The messages of the fixed schedule, which excludes the barriers."""
+        """The regular test messages, without the barrier messages that mark the end of the run."""
         return [message for message in self.messages.values() if not message.send.barrier]
 
     def closed_at(self, connection: Connect) -> float:
@@ -145,7 +166,7 @@ class ClientHistory:
         return self._closed.get(connection.connection, self.end)
 
     def node_of(self, event: Event) -> str | None:
-        """Return the node that the client talked to in an event, if there is one."""
+        """Return the name of the node involved in an event, or None if the event has no node."""
         if isinstance(event, Ack | Delivery | Reject | Attempt):
             return self.connections[event.connection].node
         return event.node if isinstance(event, Connect | Read | Membership) else None

@@ -1,14 +1,17 @@
-"""Measures how long each channel needed to recover from a fault, as the clients saw it.
+"""Measures how long each channel took to recover from an injected fault.
 
-Every scheduled message is a probe of its channel. A channel has recovered when a probe succeeds
-within the deadline and all later probes also do. For example, with a fault at second 10:
+The client sends test messages (*probes*) to each channel at regular intervals. A channel has
+recovered once all further probes succeed within their deadline. In this example, the fault occurs
+at second 10:
 
     sent at second     9    10    11    12    13    14    15   ...   25
     acknowledged at  9.1  never  14.5  12.1  never 14.1  15.1  ...  25.1
 
-The success at second 12 did not last, so sends recovered at second 14.1, after 4.1 s. If the
-history had ended at second 16, the result would be "not recovered", because two seconds do not
-show that the recovery is stable. The resolution is the interval between a channel's messages.
+The probe at second 12 succeeds, but the next probe fails again. Sending therefore recovers at
+second 14.1, which is 4.1 s after the fault.
+
+Probes must keep succeeding for at least ``STABLE_SECONDS``. If the run had ended at second 16, the
+result would be "not recovered". Recovery times are only as precise as the interval between probes.
 """
 
 from __future__ import annotations
@@ -32,17 +35,24 @@ outage, which happens when a restarted node takes back the leadership of its slo
 
 
 class ChannelProbe(NamedTuple):
-    """A message, and when it was acknowledged or delivered; None if it missed the deadline."""
+    """A message that is used to test whether a channel works.
+
+    ``completed`` is the time at which the message was acknowledged or delivered. It is None if the
+    message missed its deadline.
+    """
 
     message: SentMessage
     completed: float | None
 
 
 class RecoveryTime(NamedTuple):
-    """The recovery of the sends or of the deliveries of one channel.
+    """The time that one channel took to resume sending or delivering after a fault.
 
-    ``seconds`` count from the fault, and are 0 if no probe failed. They are only a lower bound
-    unless the channel has ``recovered``. ``last_failure`` is the last probe that failed.
+    Attributes:
+        seconds: The time from the fault to the recovery, or 0 if no message failed. If the channel
+            never recovered, the value is the length of the outage so far.
+        recovered: Whether the channel was working reliably at the end of the run.
+        last_failure: The last message that failed or was late.
     """
 
     seconds: float
@@ -52,14 +62,18 @@ class RecoveryTime(NamedTuple):
 
 @dataclass(frozen=True)
 class Recovery:
-    """How the channels of a history recovered from the steps of a fault. There may be no steps."""
+    """Calculates how an injected fault affected clients and how quickly each channel recovered.
+
+    ``steps`` lists the actions that injected and repaired the fault. It is empty for a run without
+    a fault.
+    """
 
     history: ClientHistory
     steps: Sequence[FaultEvent]
 
     @cached_property
     def sends(self) -> dict[str, RecoveryTime]:
-        """When the sends of each channel were acknowledged in time again."""
+        """The time that each channel took until its sends were acknowledged promptly again."""
         return {
             name: self._measure(list(_send_probes(self.history, channel)))
             for name, channel in self.history.channels.items()
@@ -67,7 +81,7 @@ class Recovery:
 
     @cached_property
     def deliveries(self) -> dict[str, RecoveryTime]:
-        """When the messages of each channel reached all connected members in time again."""
+        """The time that each channel took until its members received messages promptly again."""
         return {
             name: self._measure(list(_delivery_probes(self.history, channel)))
             for name, channel in self.history.channels.items()
@@ -75,12 +89,15 @@ class Recovery:
 
     @cached_property
     def injections(self) -> list[float]:
-        """The times at which nodes began to fail, in order. A rolling restart has several."""
+        """The times at which the fault was injected, in ascending order.
+
+        A rolling restart has several entries, because the nodes are stopped one after another.
+        """
         return sorted(step.started for step in self.steps if step.action == "inject")
 
     @property
     def observed_seconds(self) -> float:
-        """The time from the first injection to the last scheduled message."""
+        """The number of seconds for which the client kept sending after the fault began."""
         if not (self.injections and self.history.scheduled):
             return 0.0
         return max(0.0, self.history.scheduled[-1].send.time - self.injections[0])
@@ -101,7 +118,10 @@ class Recovery:
 
     @property
     def late_share_before(self) -> float:
-        """The share of late messages among those whose deadlines had passed before the fault."""
+        """The fraction of messages that were acknowledged or delivered late before the fault.
+
+        Messages sent just before the fault are excluded, because the fault may have delayed them.
+        """
         history = self.history
         last = min(self.injections, default=inf) - 2 * history.deadline
         earlier = [message for message in history.scheduled if message.send.time < last]
@@ -118,7 +138,7 @@ class Recovery:
 
     @cached_property
     def disrupted_until(self) -> float:
-        """The time at which all channels had recovered, or infinity if one did not recover."""
+        """The time by which all channels had recovered, or infinity if any channel never did."""
         times = self.deliveries.values()
         if not all(each.recovered for each in times):
             return inf
@@ -157,9 +177,13 @@ class Recovery:
 
 
 def is_stable(events: Sequence[Event], plan: ClientPlan, since: float, now: float) -> bool:
-    """Return whether a run may end because all channels have recovered.
+    """Return whether every channel has worked for long enough that the run can end early.
 
-    ``events`` is the history until ``now``, and ``since`` is the time of the fault's last step.
+    Args:
+        events: The events that the client has recorded so far.
+        plan: The client's configuration, which includes the deadline for each message.
+        since: The time at which the fault was last injected or repaired.
+        now: The current time.
     """
     history = ClientHistory(events, plan.deadline_seconds, now)
     return bool(history.channels) and all(

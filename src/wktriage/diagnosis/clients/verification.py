@@ -1,4 +1,4 @@
-"""Applies the checkers and the measurement of recovery to the client's files in a bundle."""
+"""Reads the client's events from a bundle, checks each message, and measures fault recovery."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ NOT_REQUESTED = "the verifying client did not run"
 
 @dataclass(frozen=True)
 class Fault:
-    """A fault that the user requested, and the recorded steps that injected and repaired it.
+    """A fault that the user asked wktriage to inject, such as a node crash.
 
-    ``steps`` keeps the order of the recorded file, so a citation of ``steps[n]`` points to line ``n
-    + 1``.
+    ``steps`` lists the actions that injected and repaired the fault. Each action corresponds to one
+    line of the recorded file, in the same order.
     """
 
     kind: str
@@ -44,16 +44,18 @@ class Fault:
 
     @cached_property
     def unhealed(self) -> set[str]:
-        """The nodes whose last step was not a successful repair."""
+        """The nodes on which the injected fault was not repaired by the end of the run."""
         last = {node: step for step in self.steps for node in step.nodes}
         return {node for node, step in last.items() if step.action != "heal" or not step.effective}
 
 
 class Verification:
-    """The results of all checkers for one history.
+    """The result of checking every message that the verifying client sent.
 
-    ``anomalies`` has the violations by checker. Violations of live delivery between a fault and
-    the recovery are in ``tolerated`` instead, because WuKongIM does not promise it then.
+    Attributes:
+        anomalies: The violations of WuKongIM's guarantees, grouped by type.
+        tolerated: The deliveries that were missed, duplicated or reordered during an injected
+            fault. WuKongIM does not guarantee real-time delivery until it has recovered.
     """
 
     def __init__(
@@ -76,16 +78,20 @@ class Verification:
         return set(nodes) - (self.fault.unhealed if self.fault else set())
 
     def failed_logins(self, nodes: Sequence[str]) -> dict[str, str]:
-        """Return the error of each node that should be running, but did not accept a new user."""
+        """Return the login error for each node that refused a new user at the end of the run.
+
+        Nodes on which the injected fault was never repaired are excluded.
+        """
         end, running = self.history.events[-1], self.running(nodes)
         failed = end.failed_logins if isinstance(end, End) else {}
         return {node: error for node, error in failed.items() if node in running}
 
     @property
     def overdue(self) -> list[SentMessage]:
-        """The acknowledged messages that were stalled or not delivered, although no fault applied.
+        """The acknowledged messages that were very slow or never reached a receiver.
 
-        A message is stalled if it took longer than WuKongIM's send timeout.
+        A message is very slow if its acknowledgement or delivery took longer than WuKongIM's send
+        timeout. Messages that were in flight during an injected fault are excluded.
         """
 
         def is_overdue(message: SentMessage) -> bool:
@@ -97,7 +103,10 @@ class Verification:
         return [m for m in acknowledged if is_overdue(m) and not self.recovery.disrupts(m)]
 
     def unread(self, nodes: Sequence[str]) -> list[tuple[str, str]]:
-        """Return each channel and node without a final read, except for nodes that stay down."""
+        """Return the (channel, node) pairs that the client could not read at the end of the run.
+
+        Nodes on which the injected fault was never repaired are excluded.
+        """
         running = self.running(nodes)
         return [
             (name, node)
@@ -107,7 +116,7 @@ class Verification:
 
     @property
     def exercised_membership_change(self) -> bool:
-        """Whether a delivery was expected for a user who had been added to a group."""
+        """Whether the run tested message delivery to a newly added group member."""
         return any(
             receiver.user not in channel.first_members
             for channel in self.history.channels.values()
@@ -116,18 +125,27 @@ class Verification:
         )
 
     def time_of(self, violation: Violation) -> float:
-        """Return when the message of a violation was sent, or else when it was observed."""
+        """Return the time at which the affected message was sent.
+
+        If the client never sent the message, return the time at which the violation was observed.
+        """
         message = self.history.messages.get(violation.message)
         return message.send.time if message else violation.events[-1].time
 
     def cite(self, bundle: Bundle, *events: Event) -> list[Citation]:
-        """Cite events of the history. Without any, cite its last line."""
+        """Return references to the lines of the history file that record the given events.
+
+        If no events are given, the result refers to the last line of the file.
+        """
         lines = list(map(self.history.line_of, events)) or [len(self.history.events)]
         return [bundle.cite(HISTORY, line=line) for line in dict.fromkeys(lines)]
 
 
 def requested_fault(bundle: Bundle) -> Fault | None:
-    """Return the fault that the user requested. It has no steps if their file is unusable."""
+    """Return the fault that the user asked to inject, or None if no fault was requested.
+
+    If the log of the injection cannot be read, the returned fault has an empty ``steps`` list.
+    """
 
     def read() -> Fault | None:
         kind, steps = None, []
@@ -140,7 +158,10 @@ def requested_fault(bundle: Bundle) -> Fault | None:
 
 
 def verify(bundle: Bundle) -> Verification | str:
-    """Return the results for a bundle's history, or the reason why there are none."""
+    """Check the messages that the verifying client recorded in a bundle.
+
+    If the client did not run or its files are unusable, return a string that explains the problem.
+    """
 
     def read() -> Verification | str:
         if not client_history.was_requested(bundle):

@@ -1,1 +1,4 @@
-"""Follows a symptom to its cause and estimates the confidence. Start with ``rules.py``."""
+"""Determines the cause of a problem and estimates how certain the diagnosis is.
+
+The main logic is in ``rules.py``.
+"""

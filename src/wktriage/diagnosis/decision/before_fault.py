@@ -1,7 +1,8 @@
-"""Checks the steady state of a cluster before a requested fault.
+"""Checks that a cluster was healthy before a fault was injected.
 
-The run's signals cover the whole window, which the fault distorts. This module estimates them for
-the time before the fault, from the client's history and the simulator's status.
+The usual measurements cover the whole run, so they include the effects of the fault. This module
+estimates latency, errors and send rate for the period before the fault. It uses the verifying
+client's events and the load generator's status samples.
 """
 
 from __future__ import annotations
@@ -26,7 +27,11 @@ MIN_SECONDS = 5.0
 def problems(
     bundle: Bundle, result: Verification, success: Mapping[str, Any], offered_rate: float | None
 ) -> list[str]:
-    """Return what was wrong before the fault, given the scenario's criteria and messages/s."""
+    """Return the problems that the cluster had before the fault, such as ``["slow sends"]``.
+
+    ``success`` contains the scenario's success criteria. ``offered_rate`` is the target load in
+    messages per second.
+    """
     history, end = result.history, result.recovery.injections[0]
     start = min(bundle.window[0], end - MIN_SECONDS) if bundle.window else -inf
     # The fault may have hit later messages in flight.

@@ -1,13 +1,15 @@
-"""Splits the mean send latency into stages, for the cluster and for each node.
+"""Splits the mean send latency into processing stages, for the cluster and for each node.
 
-The total is the latency at the clients if the load generator measures it. If the simulator cannot
-keep up with the offered rate, the total is estimated by Little's law (messages in flight / rate).
-Otherwise, it is the latency in the servers.
+The total latency comes from the first source that applies:
 
-Time that no histogram covers is assigned to remainder stages, so that the stages sum to the total.
-A stage without evidence is unknown, not zero, and so is any stage computed from it.
+1. The latency that the load generator measured.
+2. An estimate by Little's law (messages in flight / rate), if the load generator fell behind.
+3. The latency that the servers measured.
 
-The stages and their order are from WuKongIM's docs/development/PERF_TRIAGE.md.
+Most stages have their own histogram. The remaining stages are calculated by subtraction. If a
+required metric is missing, the duration of the stage is None.
+
+The list of stages comes from WuKongIM's docs/development/PERF_TRIAGE.md.
 """
 
 from __future__ import annotations
@@ -75,9 +77,12 @@ _FAILURES = {
 
 @dataclass(frozen=True)
 class Account:
-    """Mean seconds per message by stage, on one node or (``node`` is None) in the cluster.
+    """The mean time that a message spends in each processing stage.
 
-    ``whole`` is the total.
+    Attributes:
+        node: The node that was measured, or None for the whole cluster.
+        whole: The total send latency in seconds.
+        stages: The duration of each stage in seconds. Unknown durations are None.
     """
 
     node: str | None
@@ -85,10 +90,10 @@ class Account:
     stages: Mapping[str, float | None]
 
     def share(self, stage: str) -> float | None:
-        """Return a stage's share (0 to 1) of the total, None when unknown.
+        """Return the fraction of the send latency that is spent in a stage, or None if unknown.
 
-        Some stages count failed messages and others don't, so their sum can exceed the total. Then
-        this is the share of the sum.
+        The stage durations can add up to more than the measured latency, because only some stages
+        include failed messages. In that case, the sum of the durations is used as the total.
         """
         seconds = self.stages.get(stage)
         if seconds is None or not self.whole:
@@ -100,9 +105,10 @@ class Account:
 
 @dataclass(frozen=True)
 class Breakdown:
-    """The latency breakdown of the cluster and of each node, with the counted failures.
+    """The send latency per processing stage, and the failures that the servers counted.
 
-    ``baseline`` has the share (0 to 1) of each stage in the run's baseline, if recorded.
+    ``baseline`` holds comparison values from the healthy baseline run. It maps each stage to its
+    fraction of the latency, and is empty if no baseline was recorded.
     """
 
     cluster: Account
@@ -111,7 +117,10 @@ class Breakdown:
     baseline: Mapping[str, float] = field(default_factory=dict)
 
     def slowest(self) -> list[str]:
-        """Return the stages that take at least a fifth as long as the slowest, slowest first."""
+        """Return the names of the slowest stages in descending order of duration.
+
+        A stage is included if its duration is at least 20 % of the longest duration.
+        """
         known = {stage: seconds for stage, seconds in self.cluster.stages.items() if seconds}
         least = MIN_STAGE_RATIO * max(known.values(), default=0.0)
         return sorted((s for s in known if known[s] >= least), key=lambda s: -known[s])
@@ -143,9 +152,10 @@ class Breakdown:
 def latency_breakdown(
     signal_set: SignalSet, baseline: Mapping[str, Any] | None = None
 ) -> Breakdown:
-    """Return the breakdown of a run from its signals.
+    """Split a run's mean send latency into processing stages.
 
-    ``baseline`` has the shares of its baseline as recorded in the bundle; invalid ones are ignored.
+    ``baseline`` supplies comparison values from the baseline run. It maps each stage to its
+    fraction of the latency. Values that are not numbers between 0 and 1 are ignored.
     """
     recorded_shares = (baseline or {}).items()
     shares = {s: float(v) for s, v in recorded_shares if isinstance(v, int | float) and 0 <= v <= 1}

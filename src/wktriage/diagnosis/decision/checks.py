@@ -1,7 +1,8 @@
-"""Checks whether the evidence of a run is complete and consistent.
+"""Checks whether the evidence from a run is complete and consistent.
 
-``requirements.py`` declares which of these checks must pass before a run is called healthy. A cause
-is only called likely if nothing is missing that could have shown another one.
+A run can only be reported as healthy if it passes the checks listed in ``requirements.py``. Missing
+evidence also lowers the confidence in a diagnosis, because a different cause may have gone
+unnoticed.
 """
 
 from __future__ import annotations
@@ -53,10 +54,13 @@ _DOWN_SIGNALS = ("node_unreachable", "node_never_up", "node_host_silent", "node_
 
 
 class Lack(NamedTuple):
-    """Why something is unknown; ``verdict/wording/gaps.yml`` has a template for each ``code``.
+    """The reason why a check could not pass, such as a missing file or too few samples.
 
-    ``names`` lists the affected files, metric families or functions. ``have`` is the actual amount,
-    and ``want`` is the required amount.
+    Attributes:
+        code: The key of the message template in ``verdict/wording/gaps.yml``.
+        names: The affected files, metric families or functions.
+        have: The amount that was found, such as the number of samples.
+        want: The amount that is required.
     """
 
     code: str
@@ -68,10 +72,12 @@ class Lack(NamedTuple):
 
 @dataclass(frozen=True)
 class Gap:
-    """A check that did not pass on these ``nodes``, or for the whole run if there are none.
+    """A check of a run's evidence that did not pass.
 
-    ``due`` means that a healthy verdict requires the check. Only :func:`gaps` sets it. ``may_hide``
-    means that the check could have revealed another cause.
+    Attributes:
+        nodes: The affected nodes. The tuple is empty if the check applies to the whole run.
+        due: Whether the gap prevents a healthy verdict. This field is set by :func:`gaps`.
+        may_hide: Whether the missing evidence could have revealed a different cause.
     """
 
     check: Check
@@ -82,9 +88,10 @@ class Gap:
 
 
 def gaps(bundle: Bundle, signal_set: SignalSet, success: Mapping[str, Any]) -> list[Gap]:
-    """Return the checks that did not pass, starting with those required for a healthy run.
+    """Check a run's evidence, and return a ``Gap`` for each check that did not pass.
 
-    ``success`` has the success criteria of the scenario.
+    Gaps that prevent a healthy verdict are listed first. ``success`` contains the scenario's
+    success criteria.
     """
     results = _run_checks(_Evidence(bundle, Metrics.from_bundle(bundle), signal_set), success)
     found = [
@@ -252,7 +259,7 @@ def _contradiction(periods: Sequence[consistency.Interval], node: str) -> Lack |
 
 
 def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
-    """Return the metric families that we read and the servers don't have, each with its nodes."""
+    """Return a mapping from each missing metric family to the nodes that do not export it."""
     nodes: dict[str, list[str]] = {}
     for node in bundle.nodes:
         for family in Metrics.from_bundle(bundle).missing(node).values():
@@ -281,20 +288,23 @@ class _Evidence:
         return Lack("wkbench_failed") if failed else None
 
     def incomplete_run(self) -> Lack | None:
-        """Return why a run with a fault is invalid. For other runs, causes/run.yml decides that."""
+        """Return the reason why a fault injection run is invalid, or None if it is valid.
+
+        Runs without an injected fault are validated by ``causes/run.yml`` instead.
+        """
         value = self.signal_set.value
         if value("collector_window_valid") is False or value("hosts_lost") not in (None, "none"):
             return Lack("run_incomplete")
         return Lack("other_workload") if value("workload_mismatch") else None
 
     def intervals(self) -> list[consistency.Interval]:
-        """Return the periods over which counters can be compared; none without two scrapes."""
+        """Return the periods between metric scrapes, or an empty list if scrapes are missing."""
         cuts = read_deliveries(self.bundle).cuts
         resampled = requirements.kind_of(self.bundle) in ("replay", "prometheus")
         return consistency.intervals(self.scrapes, cuts, resampled=resampled) if cuts else []
 
     def measured_deliveries(self) -> Lack | None:
-        """Return why nothing shows that acknowledged messages were delivered, and how fast."""
+        """Return a ``Lack`` if the deliveries could not be counted or timed, and None otherwise."""
         account, run = read_deliveries(self.bundle).account, gate.read(self.bundle)
         if account and account.miscounts:
             return None
@@ -329,9 +339,9 @@ class _Evidence:
         )
 
     def clients(self) -> Lack | None:
-        """Return what is missing of the clients' view of the run; None if it is complete.
+        """Return a ``Lack`` if the load generator's status file is damaged or ends too early.
 
-        That view is the simulator's status file, or without a simulator the health probes.
+        If the run has no status file, the log of the health probes is checked instead.
         """
         bundle, file = self.bundle, "status.jsonl"
         if not bundle.exists(file):
@@ -447,9 +457,10 @@ class _Evidence:
         return Lack("log_cut", cut) if cut else None
 
     def node_log(self, node: str) -> Lack | None:
-        """Return a lack unless the node's console output was captured and the node logged anything.
+        """Return a ``Lack`` if a node's log was not fully collected, and None otherwise.
 
-        Only the console shows a panic. Every node logs its start, so empty logs were not captured.
+        The console output is required, because panics appear nowhere else. Empty logs count as
+        missing, because every node writes log lines when it starts.
         """
         console, app = (self.bundle.tail(f"logs/{kind}/{node}.log") for kind in ("compose", "app"))
         captured = console is not None and (console + (app or b"")).strip()

@@ -1,8 +1,10 @@
-"""Estimates the probability that a diagnosis is right.
+"""Estimates the probability that a diagnosis is correct.
 
-The estimate starts from a value for the kind of cause. It is capped if the evidence allows another
-explanation, and reduced by the share of damaged evidence. For example, a bad link starts at 0.9, is
-capped at 0.8 on a CPU-saturated host, and ends at 0.72 if a tenth of the files is missing.
+Each kind of cause has a base confidence. The confidence is lowered if another explanation is
+possible or if evidence is missing.
+
+For example, a bad network link has a base confidence of 0.9. If the host's CPU was saturated, the
+confidence drops to 0.8. If 10 % of the files are also missing, it drops by another 10 % to 0.72.
 """
 
 from __future__ import annotations
@@ -35,7 +37,10 @@ CONFIDENCE_IF_HIDDEN = 0.7
 def estimate(
     bundle: Bundle, observed: Observations, diagnosis: Diagnosis, listed: Sequence[Finding]
 ) -> float:
-    """Return the confidence in a diagnosis (0 to 1). ``listed`` are the verdict's findings."""
+    """Return the probability (0 to 1) that a diagnosis is correct.
+
+    ``listed`` contains the findings that the verdict will show.
+    """
     kind = diagnosis.kind
     if not kind and diagnosis.category == ABSTAIN:
         return MIN_CONFIDENCE

@@ -1,12 +1,12 @@
-"""Finds server counters that contradict themselves, each other or the clients.
+"""Detects server counters whose values cannot be trusted.
 
-A counter that is frozen or was reset shows no errors and no losses, so it looks like a healthy
-cluster. Three rules expose it:
+A counter that is frozen or was reset can make a broken cluster look healthy. This module checks
+three rules:
 
-- A counter never decreases while its process is running.
-- A counter moves if its *witness* does, which is another counter of the same messages. If a node
-  timed 300 sends between two scrapes and counted no acknowledgement, one of the two is wrong.
-- The servers acknowledged about as many messages as the clients say.
+- A counter must never decrease while its process is running.
+- Counters of the same messages must increase together. For example, a node that timed 300 sends
+  must also have counted acknowledgements. The counter used for comparison is called the *witness*.
+- The servers must have acknowledged about as many messages as the clients report.
 """
 
 from __future__ import annotations
@@ -59,9 +59,10 @@ _WITNESSES_ON_NODE = (
 
 @dataclass(frozen=True)
 class Interval:
-    """The period between two readings of all nodes.
+    """The period between two metric scrapes of the whole cluster.
 
-    A ``resampled`` source, such as Prometheus, repeats a scrape until it has a newer one.
+    ``resampled`` is true if the data source can return the same scrape twice. For example,
+    Prometheus repeats old values until new values arrive.
     """
 
     scrapes: Metrics
@@ -75,7 +76,10 @@ class Interval:
         return time_of(self.last) - time_of(self.first)
 
     def changes(self, node: str, name: str) -> list[float] | None:
-        """Return the change of each series of a counter; None if that is unknown."""
+        """Return how much a counter changed on a node, with one value per label combination.
+
+        Returns None if the counter could not be read or the node restarted.
+        """
         counter, first, last = _COUNTERS[name], self.first[node], self.last[node]
         # Only the first and last scrapes of the window are parsed in full.
         in_full = (
@@ -90,19 +94,25 @@ class Interval:
         return [after.get(series, 0.0) - before.get(series, 0.0) for series in before | after]
 
     def growth(self, name: str, *nodes: str) -> float | None:
-        """Return a counter's growth on these nodes, or on all; None if it is unknown on one."""
+        """Return the total increase of a counter on the given nodes (by default, all nodes).
+
+        Returns None if the increase is unknown for any of the nodes.
+        """
         by_node = [self.changes(node, name) for node in nodes or self.last]
         return None if None in by_node else sum(sum(changes or ()) for changes in by_node)
 
     def is_ordered(self, node: str) -> bool:
-        """Return whether the node certainly answered the first scrape well before the last."""
+        """Return whether a node's two scrapes are far enough apart to be compared.
+
+        If two scrapes are requested almost at once, the node may answer them in reverse order.
+        """
         if self.resampled and _is_repeated(self.first[node], self.last[node]):
             return False
         requested = self.last[node].time - self.first[node].time
         return requested >= MIN_INTERVAL_SECONDS or (self.growth("seconds", node) or 0) > 1
 
     def decreased(self, node: str) -> Iterator[str]:
-        """Yield the metric families in which a series of the node fell or disappeared."""
+        """Yield the names of the counter metrics that decreased or disappeared on a node."""
         for name, counter in _COUNTERS.items():
             if min(self.changes(node, name) or [0]) < 0:
                 yield counter.family
@@ -126,7 +136,11 @@ def _values(counter: SeriesSum, scrape: Scrape | None) -> dict[str, float]:
 
 
 def intervals(scrapes: Metrics, cuts: Sequence[Cut], *, resampled: bool) -> list[Interval]:
-    """Return the whole window and then its parts, given at least two readings of all nodes."""
+    """Return the periods over which the server counters should be checked.
+
+    ``cuts`` must contain at least two scrapes of the whole cluster. The first returned period spans
+    all scrapes. The remaining periods cover shorter parts of the same time range.
+    """
     # At a low rate, only the whole rest of the window has enough events to show a freeze.
     rests = ((cut, cuts[-1]) for cut in cuts[1:-2])
     parts = [Interval(scrapes, first, last, resampled) for first, last in (*pairwise(cuts), *rests)]
@@ -142,10 +156,12 @@ def _is_repeated(first: NodeCounts, last: NodeCounts) -> bool:
 def unconfirmed_sends(
     periods: Sequence[Interval], signal_set: SignalSet
 ) -> tuple[float, float] | None:
-    """Return the sends that servers and clients counted, in a period in which they disagree.
+    """Find a period in which the servers counted far fewer sends than the clients did.
 
-    ``periods`` is the result of :func:`intervals`. Returns None if they agree, or if one of the two
-    counts is unknown.
+    ``periods`` must be the result of :func:`intervals`.
+
+    Returns:
+        The pair (server count, client count), or None if the counts agree or are unavailable.
     """
     whole, *parts = periods
     sent, acknowledged = signal_set.number("messages_sent"), whole.growth("acknowledged")

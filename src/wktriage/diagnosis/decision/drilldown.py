@@ -65,9 +65,12 @@ TITLES = {**STAGES, DELIVERY: "between commit and receiver"}
 
 @dataclass(frozen=True)
 class Hop:
-    """One step from the symptom to its cause, with the mean seconds that a message spends there.
+    """One step in the explanation that leads from a symptom to its cause.
 
-    ``name`` is the kind of symptom, the stage, the cause or the function.
+    Attributes:
+        level: Whether the step is a symptom, a processing stage, a resource or a line of code.
+        name: The name of the symptom, stage, resource or function.
+        seconds: The mean latency that the step accounts for, if known.
     """
 
     level: Level
@@ -78,17 +81,16 @@ class Hop:
 
 @dataclass(frozen=True)
 class Diagnosis:
-    """The result of a decision rule.
+    """The type of problem that a run has, and its most likely cause.
 
     Attributes:
-        cause: The known cause, if one was found.
-        others: The other detected causes, in the order in which they were checked.
-        code: The line of code at fault, if one was found. A crash has both ``cause`` and ``code``.
-        path: The steps from the symptom towards the cause.
-        contested: Whether the evidence fits both a line of code and a resource.
-        miscounted: Whether the cause is unknown, but counters show which step loses or duplicates
-            deliveries.
-        rule: The name of the rule that decided.
+        cause: The known cause that was chosen, such as a full disk.
+        others: The causes that were detected but not chosen.
+        code: The line of code at fault, if any. A crash can have both ``cause`` and ``code``.
+        path: The steps that lead from the symptom to the cause.
+        contested: Whether slow code and a slow resource could both explain the evidence.
+        miscounted: Whether counters show lost or duplicate deliveries whose cause is unknown.
+        rule: The name of the rule in ``rules.py`` that produced this diagnosis.
     """
 
     category: str
@@ -103,7 +105,7 @@ class Diagnosis:
 
     @property
     def stage(self) -> str:
-        """The slow stage on the path, or ""."""
+        """The name of the processing stage that was found to be slow, or an empty string."""
         return next((hop.name for hop in self.path if hop.level == "stage"), "")
 
     @property
@@ -116,11 +118,11 @@ class Diagnosis:
 
     @property
     def other_failures(self) -> tuple[State, ...]:
-        """The failures of other nodes, so that one failed node does not hide another.
+        """The process failures on nodes other than the node that the diagnosis blames.
 
-        Each node appears once. Failures are only listed if the cause is of the kind "run" or
-        "event" and does not affect all nodes. They are omitted if a failed or interrupted start
-        explains them.
+        For example, if two nodes crashed for different reasons, the second crash is listed here.
+        Failures are only listed if the main cause has the kind "run" or "event". Failures that
+        merely result from an unsuccessful cluster start are omitted.
         """
         if self.cause is None or self.kind not in ("run", "event") or self.cause.everywhere:
             return ()
@@ -142,12 +144,12 @@ class Diagnosis:
 
     @property
     def kind(self) -> str:
-        """The kind of the cause, "" without one."""
+        """The kind of cause, such as "event" or "code", or an empty string if none was found."""
         return self.cause.cause.kind if self.cause is not None else "code" if self.code else ""
 
     @property
     def by_load(self) -> bool:
-        """Whether too much load or contention is the problem, and not a failure or a defect."""
+        """Whether the problem is due to overload or contention rather than a failure or a bug."""
         if self.cause is None:
             return not (self.code or self.miscounted or self.category in (HEALTHY, ABSTAIN))
         return self.cause.cause.entry.by_load
@@ -155,14 +157,14 @@ class Diagnosis:
 
 @dataclass(frozen=True)
 class Observations:
-    """The measurements and findings of a bundle, which are the input of the decision rules.
+    """The measurements and findings from which the cause of a problem is chosen.
 
     Attributes:
-        states: The result of each known cause's condition, in the order in which they are checked.
-        findings: The suspicious lines of code, most important first.
-        gaps: The checks that did not pass.
-        changes: The functions that cost more than in the reference run. They are never reported as
-            the cause, because a single comparison can be wrong.
+        states: The result of testing for each known cause, in order of priority.
+        findings: The suspicious lines of code, starting with the most important.
+        gaps: The checks of the evidence that did not pass.
+        changes: The functions that became more expensive since the reference run. These functions
+            are never reported as the cause, because a single comparison can be wrong.
     """
 
     symptom: Symptom
@@ -180,7 +182,7 @@ class Observations:
 
     @cached_property
     def holding(self) -> list[State]:
-        """The causes whose condition holds."""
+        """The known causes that were detected in this run."""
         return [state for state in self.states if state.tri is Tri.YES]
 
     @cached_property
@@ -190,16 +192,22 @@ class Observations:
 
     @property
     def slow(self) -> bool:
-        """Whether a latency criterion is not met, and the delay is not outside the servers."""
+        """Whether the run exceeded a latency limit because of the servers.
+
+        The value is false if the clients measured a much higher latency than the servers did.
+        """
         outside = (self.signals.number("client_p99_vs_servers") or 0.0) >= OUTSIDE_P99_RATIO
         return self.symptom.missed[SLOW] is Tri.YES and not outside
 
     @property
     def fast(self) -> bool:
-        """Whether no slow stage can explain the symptom.
+        """Whether slow send processing in the servers can be ruled out as the problem.
 
-        This is true if the server-side latency is known, sends are not :attr:`slow`, and the
-        symptom is not a lack of capacity.
+        The value is true if all of these conditions are met:
+
+        - The server-side send latency was measured.
+        - The servers did not cause the run to exceed a latency limit.
+        - The main symptom is something other than slow or unsent messages.
         """
         timed = self.signals.value("send_server_latency_mean") is not None
         return self.symptom.kind != CAPACITY and timed and not self.slow
@@ -213,18 +221,24 @@ class Observations:
 
     @property
     def server_stage(self) -> str:
-        """The slowest stage inside the servers that is not slow by design, or ""."""
+        """The name of the slowest server stage that can explain the symptom, or an empty string.
+
+        Channel creation is always slow in WuKongIM's CI load test, so that stage is skipped there
+        unless it took longer than usual.
+        """
         creation = self.signals.number("gate_creation_mean")
         usual = ("client", "create") if creation and creation <= USUAL_CREATION_S else ("client",)
         return next((stage for stage in self.stages if stage not in usual), "")
 
     @property
     def has_complete_evidence(self) -> bool:
-        """Whether the evidence is complete enough for a healthy verdict.
+        """Whether the run was observed well enough to be reported as healthy.
 
-        The simulator's counters must cover ``MIN_COVERED_SHARE`` of the window. Without a
-        simulator, each node's failed sends must be known. The result is false after a simulator
-        error or a panic, and always true after a requested fault.
+        The load generator's counters must cover at least ``MIN_COVERED_SHARE`` of the measurement.
+        If no load generator ran, every node must report its number of failed sends. In addition,
+        there must be no load generator error and no server panic.
+
+        The value is always true for a run with an injected fault, which has its own checks.
         """
         if self.signals.value("fault_took_effect"):
             return True
@@ -239,9 +253,10 @@ class Observations:
         return seen and not any(map(self.signals.value, ("last_error_seen", "node_panics")))
 
     def category(self, state: State) -> str | None:
-        """Return the verdict's category if this cause explains the symptom; None if it can't.
+        """Return the category that the verdict would have if the given cause were chosen.
 
-        If the kind of the symptom is unknown, all possible kinds must have the same category.
+        Returns None if the cause cannot explain the run's symptom. If the main symptom is unclear,
+        a category is only returned when every possible symptom leads to the same category.
         """
         kinds: set[SymptomKind] = {self.symptom.kind if self.symptom.kind != "none" else NO_IMPACT}
         if self.symptom.kind == DELIVERIES:
@@ -290,10 +305,12 @@ class Observations:
         return bool(send and finding.per_message and finding.per_message > 2 * send)
 
     def to_resource(self, state: State, stage: str = "", panic: Finding | None = None) -> Diagnosis:
-        """Return the diagnosis that blames a known cause: an event, a limit or a resource.
+        """Build a diagnosis that blames a known cause, such as a crash or a full disk.
 
-        ``stage`` is the stage that the cause slows down, if any. ``panic`` is the finding for the
-        line that crashed.
+        Args:
+            state: The detected cause.
+            stage: The processing stage that the cause slows down, if any.
+            panic: The line of code that panicked, if a node crashed.
         """
         measure = state.cause.entry.seconds
         seconds = self.signals.number(measure) if measure else None
@@ -303,15 +320,15 @@ class Observations:
         return Diagnosis(category, state.component, state, others, panic, path + _code_hop(panic))
 
     def to_measured(self, state: State, stage: str = "") -> Diagnosis:
-        """Return the diagnosis that blames a resource which was measured to be slow.
+        """Build a diagnosis that blames a slow resource, such as a disk or a network link.
 
-        It is marked as contested if a line of code could explain the symptom as well.
+        If a line of code could also explain the symptom, the diagnosis is marked as ``contested``.
         """
         contested = any(finding.kind != "error" for finding in self.suspects)
         return replace(self.to_resource(state, stage), contested=contested)
 
     def to_code(self, finding: Finding) -> Diagnosis:
-        """Return the diagnosis that blames this finding's line of the server's code."""
+        """Build a diagnosis that blames the line of server code in ``finding``."""
         timed = finding.kind in (*WAITS, "cpu")
         path = self._to_stage(self.server_stage if timed else "") + _code_hop(finding)
         # A leak is a symptom of its own, and has nothing to do with lost deliveries.
@@ -328,9 +345,10 @@ class Observations:
         )
 
     def open(self) -> Diagnosis:
-        """Return a diagnosis without a cause: only the symptom and the slowest stage.
+        """Build the diagnosis for a problem whose cause was not found.
 
-        The diagnosis is inconclusive if the send rate is too low although the servers are fast.
+        The diagnosis names only the symptom and the slowest processing stage. If too few messages
+        were sent but the servers responded quickly, the diagnosis is inconclusive.
         """
         kind, stage = self.symptom.kind, self.server_stage
         if kind == CAPACITY and not self.slow:

@@ -1,8 +1,10 @@
-"""Declares which checks must have passed before each kind of input can be called healthy.
+"""Defines which checks a run must pass before it can be reported as healthy.
 
-This is the only place that makes evidence required or optional. ``checks.py`` runs the checks. A
-required check that was skipped, lacks evidence or found a contradiction makes a run without a
-symptom inconclusive, unless its reason is listed in :data:`WAIVED`.
+The requirements depend on how the evidence was collected. For example, logs are not required for
+data imported from Prometheus. The checks themselves are implemented in ``checks.py``.
+
+If a required check fails or is skipped, an otherwise healthy run is reported as inconclusive.
+:data:`WAIVED` lists the exceptions.
 """
 
 from __future__ import annotations
@@ -71,10 +73,10 @@ _ONLY_OURS = (*RECORD, "clocks.json", "redaction.json")
 
 
 def kind_of(bundle: Bundle) -> InputKind:
-    """Return the kind of input that a bundle holds, which determines the required checks.
+    """Return the type of run that produced a bundle, such as "replay" or "prometheus".
 
-    If no other kind matches, the result is "own_stack", which means that wktriage started the
-    cluster itself.
+    The type determines which checks are required. The default is "own_stack", which means that
+    wktriage started the cluster itself.
     """
     hosts = {node.host for node in bundle.topology.nodes}
     if (fault := requested_fault(bundle)) and fault.took_effect:
@@ -100,5 +102,9 @@ def required(bundle: Bundle) -> Set[Check]:
 
 
 def forbids_healthy(bundle: Bundle, check: Check, reason: str) -> bool:
-    """Return whether a check that failed for this ``Lack.code`` rules out a healthy verdict."""
+    """Return whether a failed check prevents the run from being reported as healthy.
+
+    ``reason`` is the code of the failure, such as "no_log". A required check is allowed to fail for
+    the reasons listed in ``WAIVED``.
+    """
     return check in required(bundle) and kind_of(bundle) not in WAIVED.get(reason, ())

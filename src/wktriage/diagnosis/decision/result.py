@@ -1,4 +1,4 @@
-"""Builds the decision for a run: the diagnosis, its nodes and start time, and the findings."""
+"""Combines a diagnosis with its confidence, affected nodes, start time and findings."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ BASELINE = "references/baseline.json"
 
 @dataclass(frozen=True, kw_only=True)
 class Decision:
-    """What was decided about a bundle, with the observations that it rests on."""
+    """The diagnosis of a run, together with its confidence and the supporting observations."""
 
     bundle: Bundle
     observed: Observations
@@ -44,7 +44,10 @@ class Decision:
 
     @property
     def lead(self) -> Finding | None:
-        """The line of code that is the cause, or else the first that is worth fixing."""
+        """The most important finding, or None if no code is worth fixing.
+
+        A line of code that caused the problem takes priority over all other findings.
+        """
         return self.diagnosis.code or next(iter(self.worth_fixing), None)
 
 
@@ -58,11 +61,11 @@ def decide(bundle: Bundle, observed: Observations) -> Decision:
 def conclude(
     bundle: Bundle, observed: Observations, diagnosis: Diagnosis, to_fix: Sequence[Finding]
 ) -> Decision:
-    """Build the whole ``Decision`` around a given diagnosis and the findings worth fixing.
+    """Build a ``Decision`` from a diagnosis and the findings that are worth fixing.
 
-    It adds the confidence, the component and nodes at fault, when the problem began, the findings
-    to show, and the missing checks that alone keep the run from being healthy. If the cause is a
-    failed baseline run, component and nodes come from that run's verdict.
+    This function calculates the confidence, identifies the affected component and nodes, and
+    determines when the problem began. If the cause is a failed baseline run, the component and
+    nodes are copied from the baseline's verdict.
     """
     listed = _listed(observed, diagnosis, to_fix)
     baseline = _failed_baseline(bundle, diagnosis)

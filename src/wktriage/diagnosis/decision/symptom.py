@@ -1,20 +1,22 @@
-"""The symptom: which success criteria were missed, and how many messages are affected.
+"""Determines which success criteria a run failed and how many messages were affected.
 
-Only what clients notice counts. A busy host, or a slow node without impact on users, is no symptom.
+A symptom is a problem that clients notice. A busy host alone is therefore not a symptom.
 
-To compare the kinds of symptoms, each is a share (0 to 1) of the offered messages. So one failed
-send in twelve thousand does not hide that half of the messages were never sent:
+Each symptom is measured as a fraction of the messages that the load generator was asked to send:
 
-- ``failed_sends``: sends that failed.
-- ``failed_receives``: messages that were sent, but did not arrive.
-- ``displaced``: messages that were not sent because of earlier failures. The simulator limits the
-  messages in flight, and a failed one counts as in flight for :data:`SENDACK_TIMEOUT_S`
-  (Little's law). Only an upper bound of the limit is known. So if most attempts in an interval
-  failed, at least the same share of the messages that were not attempted counts as displaced, too.
-- ``not_sent``: all other messages that were not sent.
-- ``slow``: messages that took longer than the criteria allow.
+- ``failed_sends``: The send failed.
+- ``failed_receives``: The message was sent but did not arrive.
+- ``displaced``: The message was not sent, because earlier failures blocked the load generator.
+- ``not_sent``: The message was not sent for any other reason.
+- ``slow``: The message took longer than the criteria allow.
 
-The first three are failures. They dominate if they are at least half of the total.
+The first three symptoms count as failures. Failures are the main symptom if they account for at
+least half of the affected messages.
+
+Failures block the load generator because it limits the number of messages in flight. A failed
+message stays in flight for :data:`SENDACK_TIMEOUT_S`, so the number of displaced messages can be
+estimated with Little's law. The estimate can be too low, so it is raised for intervals in which
+most attempts failed.
 """
 
 from __future__ import annotations
@@ -114,17 +116,17 @@ MISCOUNTS = frozenset({LOST, REPEATED, UNROUTED, "deliveries_per_message"})
 
 @dataclass(frozen=True)
 class Symptom:
-    """The symptom of a run.
+    """The problems that clients noticed during a run, such as failed or slow sends.
 
     Attributes:
-        criteria: Whether the scenario's success criteria are met.
-        missed: For each kind of symptom, whether one of its criteria is not met.
-        shares: For each kind, the affected share of the offered messages, or None if unknown.
-        dominant: For failed_sends, failed_receives and capacity, whether it is the main symptom.
-        signs: The signals that do not meet the scenario's criteria.
-        at_gateways: Whether there is no simulator, so that only the gateways' metrics are known.
-        deliveries: The signals that do not meet :func:`delivery_criteria`.
-        client: The signals that do not meet :func:`client_criteria`.
+        criteria: Whether the run met the scenario's success criteria.
+        missed: Whether each kind of problem was severe enough to fail a criterion.
+        shares: The fraction of messages that each kind of problem affected, or None if unknown.
+        dominant: Whether each kind of problem is the main symptom.
+        signs: The names of the signals that failed the scenario's criteria.
+        at_gateways: Whether server metrics were used because no load generator ran.
+        deliveries: The names of the signals that failed :func:`delivery_criteria`.
+        client: The names of the signals that failed :func:`client_criteria`.
     """
 
     criteria: Tri
@@ -140,10 +142,11 @@ class Symptom:
 
     @property
     def kind(self) -> SymptomKind:
-        """The main kind of symptom; ``unknown`` if none is known to dominate.
+        """The main problem that clients noticed, such as "failed_sends".
 
-        If the scenario's criteria are met, the delivery criteria and the verifying client determine
-        the kind. It is ``none`` if they also show no problem.
+        A failure of the scenario's own criteria takes priority over problems found by the delivery
+        checks or the verifying client. The value is "none" if no problem was found, and "unknown"
+        if the main problem cannot be determined.
         """
         if self.criteria is Tri.YES:
             if MISCOUNTS.intersection(self.deliveries) and "delivery_delay" not in self.deliveries:
@@ -167,9 +170,10 @@ class Symptom:
 
 
 def find_symptom(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
-    """Return the symptom of a run, according to a scenario's success criteria.
+    """Compare a run's measurements with its success criteria, and return the problems found.
 
-    A requested fault is expected to disturb the load, so only :func:`client_criteria` apply then.
+    If a fault was injected, slow and failed sends are expected. In that case, only the criteria
+    from :func:`client_criteria` are checked.
     """
     client = _signs(client_criteria(signal_set, success), signal_set)
     if signal_set.value("fault_took_effect"):
@@ -204,7 +208,10 @@ def find_symptom(signal_set: SignalSet, success: Mapping[str, Any]) -> Symptom:
 
 
 def all_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[str, Any]:
-    """Return all criteria that apply to a run, given those of its scenario."""
+    """Combine a scenario's success criteria with the built-in delivery and client criteria.
+
+    If a fault was injected, only the criteria for the verifying client are returned.
+    """
     of_client = client_criteria(signal_set, success)
     if signal_set.value("fault_took_effect"):
         return of_client
@@ -212,9 +219,11 @@ def all_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[str,
 
 
 def client_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the criteria for the verifying client's history; there are none without a history.
+    """Return the success criteria for the messages that the verifying client recorded.
 
-    After a fault, they include the scenario's own criteria on signals of the client.
+    The client must find no anomalies, such as lost messages. If a fault was injected, the cluster
+    must also recover in time and meet any client criteria in ``success``. If the client recorded
+    nothing, the list of criteria is empty.
     """
     if not has_history(signal_set):
         return {"all": []}
@@ -228,9 +237,10 @@ def client_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[s
 
 
 def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
-    """Return the criteria for deliveries, which apply to every scenario.
+    """Return the success criteria for message delivery, which apply to every scenario.
 
-    If lost deliveries can't be counted, criteria for routes and receivers are added in their place.
+    Deliveries must not be lost, duplicated or late. If losses cannot be counted directly, extra
+    criteria look for indirect signs of loss, such as connected users without a presence route.
     """
     if signal_set.value(LOST) is not None:
         return {"all": [*_DELIVERY_CRITERIA]}
@@ -243,7 +253,7 @@ def _is_of_client(signal: str) -> bool:
 
 
 def leaves(tree: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
-    """Yield the comparisons in a tree of criteria."""
+    """Yield each individual comparison from criteria that are nested with "all" and "any"."""
     if "signal" in tree:
         yield tree
     for form in ("all", "any"):

@@ -21,12 +21,13 @@ MOST_FINDINGS = 5
 
 
 def select(diagnosis: Diagnosis, findings: Sequence[Finding]) -> list[Finding]:
-    """Return up to ``MOST_FINDINGS`` findings that are worth fixing, starting with the cause.
+    """Return up to ``MOST_FINDINGS`` findings that are worth fixing.
 
-    Findings about the same work count once. The result is empty if the verdict is inconclusive. It
-    is also empty if a known cause other than load or missing routes disturbs the servers, because
-    profiles then show only side effects. Under heavy background load, only findings that a lack of
-    CPU cannot explain are kept.
+    The finding that caused the problem comes first. Findings about the same code are merged.
+
+    The list is empty if the diagnosis is inconclusive. It is also empty after a failure such as a
+    full disk, because the profiles then show only side effects. If other programs saturated the
+    CPU, findings that could result from the CPU shortage are omitted.
     """
     cause, state = diagnosis.code, diagnosis.cause
     contended = state is not None and state.element == "other_processes"

@@ -1,6 +1,7 @@
-"""The detectors. Each module has a function ``find`` that turns ``Evidence`` into findings.
+"""Searches profiles, traces and logs for code that is slow, leaks or crashes.
 
-Detectors are independent of each other. The final ranking and the wording happen elsewhere.
+Each module in this package is an independent detector. Its ``find`` function takes an ``Evidence``
+object and yields findings.
 """
 
 from __future__ import annotations
@@ -27,6 +28,9 @@ def find(
     compared: Compared | None = None,
     paths: TracedPair | None = None,
 ) -> list[Finding]:
-    """Return the findings of all detectors that cite evidence, the largest gain first."""
+    """Run all detectors, and return their findings in order of importance.
+
+    A finding is dropped if it has no reference to supporting evidence.
+    """
     evidence = Evidence(bundle, signals, compared, paths)
     return ranked(f for detector in DETECTORS for f in detector.find(evidence) if f.citations)

@@ -11,7 +11,10 @@ from wktriage.diagnosis.findings.summary import BUDGETS
 
 
 class Grew(Fact, frozen=True):
-    """What a function cost ``before`` and ``now``; most of the change is in ``callee``, if any."""
+    """A function's cost in the reference run (``before``) and in this run (``now``).
+
+    If most of the increase comes from a function that it calls, ``callee`` names that function.
+    """
 
     before: float
     now: float

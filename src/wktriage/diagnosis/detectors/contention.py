@@ -1,7 +1,8 @@
-"""Finds the contended call sites in Go's mutex and block profiles.
+"""Finds lock and channel contention in Go's mutex and block profiles.
 
-A mutex profile charges the time that others waited to the line that released the lock. A block
-profile charges it to the line that waited. Both count since the start of the process.
+A mutex profile attributes waiting time to the line that released the lock. A block profile
+attributes waiting time to the line that waited. Both profiles cover the entire lifetime of the
+process.
 """
 
 from __future__ import annotations
@@ -27,10 +28,10 @@ _RELEASES = ("Unlock", "unlock", "unlockSlow", "_LostContendedRuntimeLock")
 
 
 class Contended(Fact, frozen=True):
-    """The fact that a line delayed goroutines for a total of ``seconds``.
+    """The total time for which a line of code delayed goroutines.
 
-    If ``holds`` is true, the line released a lock that other goroutines waited for. Otherwise, the
-    goroutines waited at the line itself.
+    If ``holds`` is true, the line released a lock that other goroutines were waiting for.
+    Otherwise, the goroutines waited at the line itself.
     """
 
     seconds: float
@@ -38,11 +39,14 @@ class Contended(Fact, frozen=True):
 
 
 class DelayInTable(Fact, frozen=True):
-    """The function has this share of the delay in ``pprof -top`` of a mutex or block profile."""
+    """Marks a finding that comes from ``pprof -top`` output for a mutex or block profile."""
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield the call sites of the latest mutex profile, then those of the latest block profile."""
+    """Yield findings for the lines that cause the most waiting in mutex and block profiles.
+
+    The latest profile of each type is analyzed, as well as any text output of ``pprof -top``.
+    """
     bundle = evidence.bundle
     for recorded in profiles.read(bundle).values() if bundle.is_standalone else ():
         latest = {_is_of_mutexes(s): s for s in recorded.delays if s.profile.total > 0}

@@ -1,4 +1,4 @@
-"""Finds the functions that use most CPU time and memory, for each message."""
+"""Finds the functions that use the most CPU time and memory per message."""
 
 from __future__ import annotations
 
@@ -40,11 +40,12 @@ SAMPLE_TYPES: dict[str, CostKind] = {
 
 
 class Consumes(Fact, frozen=True):
-    """A function uses a large share of the CPU time or memory.
+    """Details about a function that uses a lot of CPU time or memory.
 
-    The finding's share includes callees if ``with_callees`` is true. ``siblings`` is the number of
-    other methods of the same type that it includes. ``since_start`` means that the profile covers
-    the whole uptime of the process.
+    Attributes:
+        with_callees: Whether the reported cost includes the functions that it calls.
+        siblings: The number of other methods of the same Go type that are included in the cost.
+        since_start: Whether the profile covers the entire lifetime of the process.
     """
 
     with_callees: bool
@@ -54,7 +55,7 @@ class Consumes(Fact, frozen=True):
 
 
 class CallsConsumer(Fact, frozen=True):
-    """The function spends most of its cost in ``callee``, and is that function's main caller."""
+    """Marks a function as the main caller of the expensive function ``callee``."""
 
     callee: Frame
 

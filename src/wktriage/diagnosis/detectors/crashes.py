@@ -32,10 +32,12 @@ _NOWHERE = Frame("", "", 0, False)
 
 
 class Crashed(Fact, frozen=True):
-    """A panic or fatal error on these ``nodes``, which are empty for standalone files.
+    """Details about a panic or fatal error.
 
-    ``exited`` means that the program exited deliberately. ``raised_in`` is the function of a
-    dependency in which the failure started, if any.
+    Attributes:
+        nodes: The nodes that crashed. The tuple is empty when standalone files are analyzed.
+        exited: Whether the program exited deliberately.
+        raised_in: The library function in which the failure started, if any.
     """
 
     nodes: tuple[str, ...]
@@ -45,14 +47,17 @@ class Crashed(Fact, frozen=True):
 
 
 class Raced(Fact, frozen=True):
-    """A data race on these ``nodes``, between up to two ``lines``."""
+    """A data race, with the nodes that reported it and the conflicting lines of code."""
 
     nodes: tuple[str, ...]
     lines: Frames
 
 
 class Repeated(Fact, frozen=True):
-    """The number of crashes at this line. If ``capped`` is true, there may have been more."""
+    """The number of times that the same line of code crashed.
+
+    ``capped`` is true if counting may have stopped at a limit, so the real number can be higher.
+    """
 
     times: int
     capped: bool

@@ -1,4 +1,4 @@
-"""Finds the lines at which messages wait on their critical path, or wait more than before."""
+"""Uses Go execution traces to find the lines of code at which messages are delayed."""
 
 from __future__ import annotations
 
@@ -34,10 +34,12 @@ _KINDS: Mapping[PieceKind, Kind] = {
 
 
 class OnPath(Fact, frozen=True):
-    """The fact that messages wait at a line on their critical path.
+    """A wait that adds to the latency of messages, as measured in an execution trace.
 
-    ``now`` is the value in this run. ``before`` is the value in the reference run, or None if the
-    wait was not compared. ``measure`` says whether the values are seconds or numbers of waits.
+    Attributes:
+        measure: The measured quantity, which is either a time in seconds or a number of waits.
+        now: The value in this run.
+        before: The value in the reference run, or None if the runs were not compared.
     """
 
     journey: Journey
@@ -50,11 +52,13 @@ class OnPath(Fact, frozen=True):
 def find(evidence: Evidence) -> Iterator[Finding]:
     """Yield findings for the lines at which messages wait in the execution traces.
 
-    First come the waits that have grown since the reference run. They are skipped if both runs are
-    known to use the same code.
+    Two groups of waits are reported, in this order:
 
-    Then come the largest waits for timers, locks and queues. They are reported if the traces
-    explain the run's latency. They are also reported for standalone traces that have no reference.
+    1. Waits that have grown since the reference run, unless both runs used the same code.
+    2. The longest waits for timers, locks and queues, if the traces explain the measured latency.
+
+    Standalone trace files have no measured latency. Their longest waits are reported whenever no
+    reference trace is given.
     """
     paths, compared = evidence.paths, evidence.compared
     if paths is None:

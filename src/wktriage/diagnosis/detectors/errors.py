@@ -1,4 +1,4 @@
-"""Finds the errors that account for failed messages, and the messages of standalone logs."""
+"""Finds logged errors that explain failed messages, and problems in standalone log files."""
 
 from __future__ import annotations
 
@@ -41,7 +41,10 @@ class Logged(Fact, frozen=True):
 
 
 class Occurs(Fact, frozen=True):
-    """A standalone log has this message. That does not make it the cause of anything."""
+    """A problem message that appears in a standalone log file.
+
+    The message is not necessarily the cause of the user's problem.
+    """
 
     message: log_messages.Message
 

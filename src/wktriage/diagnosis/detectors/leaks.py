@@ -1,7 +1,7 @@
-"""Finds goroutines and live memory that grow with each message, and do not level off.
+"""Finds goroutine leaks and memory leaks by looking for growth that does not level off.
 
-Memory in third-party libraries is left out: the storage engine's tables and caches have a limit,
-but take minutes to fill up.
+Memory allocated by third-party libraries is ignored. The storage engine's caches take minutes to
+fill, so they would look like leaks in a short run.
 """
 
 from __future__ import annotations
@@ -46,16 +46,22 @@ node has about 600 goroutines in total."""
 
 
 class GoroutinesGrow(Fact, frozen=True):
-    """The goroutines at this line grew by ``added`` in the window, and are still growing."""
+    """A steady increase in the number of goroutines at one line of code.
+
+    ``added`` is the size of the increase during the measurement.
+    """
 
     added: float
 
 
 class ManyGoroutines(Fact, frozen=True):
-    """Of the ``total`` goroutines in a dump, ``count`` are at this line.
+    """An unusually large group of goroutines in the same function.
 
-    ``at_first`` is their number in the first dump, if there are several. ``inside`` is the function
-    of a dependency that they called.
+    Attributes:
+        count: The number of goroutines in the group.
+        total: The number of goroutines in the whole dump.
+        at_first: The size of the group in the first dump, or None if there is only one dump.
+        inside: The library function that the goroutines have called, if any.
     """
 
     count: float
@@ -65,17 +71,21 @@ class ManyGoroutines(Fact, frozen=True):
 
 
 class HeapGrows(Fact, frozen=True):
-    """The function's live memory keeps growing; ``large`` if that is enough to fail a run."""
+    """A steady increase in the live memory that one function has allocated.
+
+    ``large`` is true if the leak is big enough to fail the run.
+    """
 
     bytes_per_second: float
     large: bool
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield leaks of goroutines and heap, and lines with very many goroutines in a dump.
+    """Yield findings for goroutine leaks, memory leaks and very large groups of goroutines.
 
-    Leak detection needs a window of at least ``SHORTEST_LEAK_S``. It skips nodes whose connections
-    grew by more than 10 %, because new connections also use memory.
+    Leaks are only detected if the measurement lasted at least ``SHORTEST_LEAK_S`` seconds. A node
+    is not checked for leaks if its connection count grew by more than 10 %, because new connections
+    also use memory.
     """
     bundle, nodes = evidence.bundle, []
     for node in bundle.nodes:

@@ -1,26 +1,29 @@
-"""Finds the lines at which messages wait, from snapshots of all goroutines.
+"""Uses goroutine snapshots to find the lines of code at which messages wait.
 
-This is off-CPU analysis by sampling. By Little's law, the time that a message waits at a line (a
-*call site*) is the mean number of goroutines there, divided by the message rate. However, the
-largest group is often only a *victim*: it waits for a future, an RPC or a lock that slower code
-must complete or release. The detector therefore follows waits as in a wait-for graph. Only the end
-of a chain has a *gain*, which is the time that a fix could save.
+The waiting time at a line (a *call site*) follows from Little's law. It equals the mean number of
+goroutines at the line divided by the message rate.
 
-For example, at 100 messages a second, a send takes 250 ms:
+The line with the longest wait is often just a *victim* that waits for slower code elsewhere. The
+detector therefore follows each chain of waits to its end. Only the last line in a chain is given a
+*gain*, which is the time that a fix could save.
+
+In this example, the rate is 100 messages per second and a send takes 250 ms:
 
     call site                       goroutines   per message
     Send waits for a future                 24        240 ms   a victim: no gain
     Append waits for a mutex                19        190 ms   a victim of the mutex's holder
     flush sleeps, holding the mutex          1         10 ms   the end of the chain
 
-``flush`` is charged with its own wait and with the wait for its lock. That is 200 ms, or 80 % of
-the send latency. A wait of at least 30 % can be the cause. The *proof* is firm for a sleep or a
-deadlock, which a slow machine cannot produce. It is weak for waits that a slow disk or host would
-also prolong.
+``flush`` is responsible for its own 10 ms and for the 190 ms spent waiting for its mutex. Together,
+these waits make up 80 % of the send latency.
 
-Stacks do not show which goroutine waits for which, so this is inferred from line numbers and group
-sizes. ``profiles/waiting.py`` removes idle workers and finds lock holders. If execution traces
-cover the run, this detector only reports what the critical path cannot show.
+A wait can be reported as the cause if it makes up at least 30 % of the latency. A sleep or a
+deadlock is firm proof of a problem in the code. A wait that a slow disk or host could also explain
+is only weak proof.
+
+Stack traces do not show which goroutine is waiting for which. The detector infers the chains from
+line numbers and goroutine counts, with help from ``profiles/waiting.py``. If execution traces
+already explain the latency, the detector only reports additional information.
 """
 
 from __future__ import annotations
@@ -85,10 +88,10 @@ _KINDS: dict[Activity, Kind] = {
 
 
 class Waited(Fact, frozen=True):
-    """The mean number of ``goroutines`` that are blocked at a line.
+    """The mean number of goroutines that are blocked at one line of code.
 
-    ``latency`` is the total send latency in seconds, or the delivery latency if ``of_deliveries``
-    is true.
+    ``latency`` is the total latency, in seconds, to which the wait contributes. It refers to
+    deliveries if ``of_deliveries`` is true, and to sends otherwise.
     """
 
     activity: Activity
@@ -106,49 +109,54 @@ class WaitedInDumps(Fact, frozen=True):
 
 
 class WorkersWait(Fact, frozen=True):
-    """Workers spend the finding's share of their time here, while work queues up."""
+    """Marks a line at which a pool's workers spend much of their time while work queues up."""
 
     activity: Activity
 
 
 class Stuck(Fact, frozen=True):
-    """The number of goroutines that stay blocked on a lock whose holder was not found."""
+    """The number of goroutines that remain blocked on a lock with no visible holder."""
 
     goroutines: float
 
 
 class StuckOnChannel(Fact, frozen=True):
-    """A worker stays blocked on a full channel."""
+    """Marks a line at which a worker remains blocked while sending to a full Go channel."""
 
 
 class MayBeStuck(Fact, frozen=True):
-    """A single dump has one goroutine at a lock, and no holder."""
+    """Marks a possible deadlock that a single goroutine dump cannot confirm.
+
+    The dump shows one goroutine waiting for a lock, but no goroutine that holds the lock.
+    """
 
 
 class MayHoldItself(Fact, frozen=True):
-    """The fact that a goroutine may be waiting for a lock that it already holds.
+    """Marks a goroutine that may be waiting for a lock that it already holds.
 
-    ``frame`` is a caller that may have taken the lock, because it is a method of the same type.
+    ``frame`` is the caller that may have taken the lock. The caller is suspected because it has the
+    same receiver type as the blocked method.
     """
 
     frame: Frame
 
 
 class Unserved(Fact, frozen=True):
-    """The fact that goroutines wait here for a result, but none is seen working on it."""
+    """Marks a line that waits for a result which no goroutine appears to be producing."""
 
 
 class BlocksOthers(Fact, frozen=True):
-    """The fact that this line holds a lock for which goroutines wait at ``frame``.
+    """Marks a line that holds a lock and thereby blocks other goroutines.
 
-    Their waiting time is included in the finding.
+    ``frame`` is the line at which the other goroutines wait. The finding includes their waiting
+    time.
     """
 
     frame: Frame
 
 
 class Holder(Fact, frozen=True):
-    """Where the holder of the lock is, and what it does."""
+    """The location and activity of the goroutine that holds a contended lock."""
 
     activity: Activity
     frame: Frame
@@ -156,10 +164,10 @@ class Holder(Fact, frozen=True):
 
 
 def find(evidence: Evidence) -> Iterator[Finding]:
-    """Yield findings for the call sites with the most blocked goroutines, except idle workers.
+    """Yield findings for the lines of code at which the most goroutines are blocked.
 
-    If a lock's holder and waiters are in the same function, they become one finding. If execution
-    traces cover the run, findings that the critical paths already show are omitted.
+    Idle workers are ignored. If a lock is held and awaited in the same function, only one finding
+    is reported. Waits that the execution traces already explain are omitted.
     """
     waits = _Waits(evidence) if evidence.bundle.window else _Dumps(evidence)
     for site in waits.examined:
@@ -224,15 +232,15 @@ class _Waits:
 
     @cached_property
     def queued(self) -> bool:
-        """Whether work queues up: the sites together average ``LEAST_GOROUTINES`` or more."""
+        """Whether enough goroutines are busy or blocked to suggest that work is queuing up."""
         return sum(site.goroutines for site in self.examined) >= LEAST_GOROUTINES
 
     @cached_property
     def ends(self) -> list[CallSite]:
-        """The ends of the chains of waits: call sites that don't wait for another goroutine.
+        """The call sites that cause a delay themselves instead of waiting for another goroutine.
 
-        Waits inside a library count as ends. The result of ``_unserved`` also counts if it has more
-        goroutines than every other end.
+        Waits inside a library are included. A wait for a result that no goroutine appears to
+        produce is included if it blocks more goroutines than any other listed site.
         """
         found = [
             site
@@ -432,10 +440,10 @@ class _Dumps(_Waits):
         return [site for site in super().examined if not _polls(site)]
 
     def measure(self, site: CallSite) -> Finding:
-        """Return the finding for a call site, ranked higher if a lock or channel is contended.
+        """Return a finding for the goroutines that are blocked at a call site.
 
-        A site is contended if several goroutines are blocked there, or if one has been blocked for
-        minutes. Workers that may be idle get no gain.
+        A wait for a lock or a full channel ranks higher if it blocks several goroutines or has
+        lasted for minutes. If the goroutines may be idle workers, no saving is estimated.
         """
         finding = super().measure(site)
         if Unserved() in finding.facts and self._may_idle(site):

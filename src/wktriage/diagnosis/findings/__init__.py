@@ -1,1 +1,1 @@
-"""What all detectors share: the evidence that they read, their result, and its ranking."""
+"""Defines the input and output types of the detectors, and ranks and compares their results."""

@@ -1,4 +1,7 @@
-"""Compares runs by function, for a verdict, for ``runs compare`` and for ``regress`` alike."""
+"""Compares runs to find the functions that became more or less expensive.
+
+The comparison is used in verdicts and by the ``runs compare`` and ``regress`` commands.
+"""
 
 from __future__ import annotations
 
@@ -59,10 +62,14 @@ host, most pairs of runs of one build differ by less. A slower machine can still
 def with_references(
     bundle: Bundle, reference: Bundle | None
 ) -> tuple[Compared | None, Compared | None]:
-    """Compare a run with its reference and with the oldest comparable run.
+    """Compare a run's costs per message with the costs in up to two earlier runs.
 
-    A result is None if that run is missing. If ``reference`` is given, only that run is compared.
-    Standalone files have no costs per message, so both results are None for them.
+    By default, the earlier runs are the newest and oldest reference runs whose summaries are stored
+    in ``bundle``. Pass ``reference`` to compare with one specific run instead.
+
+    Returns:
+        Two comparisons. The first uses the newest or the given reference, and the second uses the
+            oldest reference. A comparison that is not available is None.
     """
     if bundle.is_standalone:
         return None, None
@@ -75,7 +82,11 @@ def with_references(
 
 
 def compare(before: Sequence[Summary], now: Sequence[Summary]) -> Compared:
-    """Compare one or more pairs of runs, using the measurements that all runs have."""
+    """Compare the latency and resource usage of two groups of runs.
+
+    ``before`` and ``now`` must contain the same number of runs. A measurement is skipped if it is
+    missing from any run.
+    """
     runs = [*before, *now]
     totals = {
         name: Total(name, fmean(r.totals[name] for r in before), fmean(r.totals[name] for r in now))
@@ -208,7 +219,11 @@ def _delays(
 
 
 def within(changes: Iterable[FunctionChange], whole: float) -> Iterator[FunctionChange]:
-    """Yield the changes that have the same sign as ``whole``, until they sum to ``whole``."""
+    """Yield the per-function changes that explain a total change of ``whole``.
+
+    Changes in the opposite direction are skipped, and the sum is capped at the total. For example,
+    with a total of 10, the changes 7, -2 and 5 yield 7 and 3.
+    """
     for change in changes:
         if change.amount * whole > 0:
             amount = min(change.amount, whole, key=abs)

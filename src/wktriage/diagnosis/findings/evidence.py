@@ -1,4 +1,4 @@
-"""What a detector reads: a bundle, its load, and its profiles added up by function or line."""
+"""Gives the detectors access to a run's measurements and aggregated profiles."""
 
 from __future__ import annotations
 
@@ -31,11 +31,13 @@ MAX_CITATIONS = 4
 
 
 class Total(NamedTuple):
-    """One cost per message in two runs.
+    """One overall measurement, such as CPU time per message, compared between two runs.
 
-    ``changes`` lists the functions that changed in the profile of this ``kind``. ``resolution`` is
-    the smallest cost at which a new function is detected, or None if it is unknown. For a latency,
-    ``rose`` is true if the increase is significant.
+    Attributes:
+        kind: The type of profile that was used to compare individual functions.
+        changes: The functions whose cost changed.
+        resolution: The smallest cost at which a new function would be detected, or None if unknown.
+        rose: Whether the value increased significantly. This field is only set for latencies.
     """
 
     name: str
@@ -48,7 +50,11 @@ class Total(NamedTuple):
 
 
 class Compared(NamedTuple):
-    """A run's costs per message, compared with those of the earlier run named ``reference``."""
+    """A comparison of the costs per message in two runs.
+
+    ``reference`` is the ID of the earlier run. ``base`` and ``head`` are the old and new code
+    versions.
+    """
 
     reference: str
     base: CodeVersion
@@ -58,16 +64,16 @@ class Compared(NamedTuple):
 
     @property
     def other_code(self) -> bool:
-        """Whether the code differs, or may differ."""
+        """Whether the two runs used different code. An unknown version counts as different."""
         return self.base.digest is None or self.base.digest != self.head.digest
 
     @property
     def changes(self) -> list[tuple[Total, FunctionChange]]:
-        """All changes, grouped by function, with increases before decreases.
+        """The cost changes of all functions, starting with the most likely cause of a slowdown.
 
-        The most likely cause comes first: waits on the critical path, then functions by the
-        strength of their evidence. If a function uses more CPU, queueing waits come last, because
-        they are probably a side effect.
+        Increases come before decreases. Waits found in execution traces normally rank above changes
+        found in profiles. However, if a function uses more CPU than before, waits in queues rank
+        lower, because they are probably a side effect.
         """
         found = [(total, change) for total in self.totals for change in total.changes]
         computes_more = any(total.kind == "cpu" and change.amount > 0 for total, change in found)
@@ -101,7 +107,10 @@ class Evidence:
 
     @property
     def rate(self) -> float | None:
-        """Messages per second: the servers' own rate in the window, or else the simulator's."""
+        """The number of messages sent per second during the measurement.
+
+        The rate comes from the servers' metrics if possible, and otherwise from the load generator.
+        """
         in_window = not self.signals.value("metrics_since_start")
         answered = self.signals.number("sendack_rate") if in_window else None
         return answered or self.signals.number("attempted_rate")
@@ -133,7 +142,11 @@ class Evidence:
         return any(share is not None and share >= BUSY_CPU_SHARE for share in usage)
 
     def affected(self, by_node: Mapping[str, float]) -> tuple[str, ...]:
-        """Return the nodes with at least 10 % of the largest value, or () if all nodes qualify."""
+        """Return the nodes on which a problem is concentrated.
+
+        ``by_node`` gives the size of the problem on each node. A node is affected if its value is
+        at least 10 % of the largest value. If all nodes are affected, the result is an empty tuple.
+        """
         least = max(by_node.values(), default=0.0) / 10
         nodes = tuple(node for node in self.bundle.nodes if by_node.get(node, 0.0) >= least)
         return nodes if len(nodes) < len(self.bundle.nodes) else ()
@@ -141,7 +154,7 @@ class Evidence:
 
 @dataclass(frozen=True)
 class ClusterProfile:
-    """One kind of profile of all nodes."""
+    """The profiles of one type, such as CPU profiles, from all nodes of a cluster."""
 
     kind: CostKind
     sources: Mapping[str, Source]
@@ -167,14 +180,18 @@ class ClusterProfile:
         return min((source.profile.duration for source in self.sources.values()), default=0.0)
 
     def per_message(self, value: float, rate: float | None) -> float | None:
-        """Convert a value to seconds, bytes or objects per message; None if that is unknown."""
+        """Convert a value from this profile to seconds, bytes or objects per message.
+
+        ``rate`` is in messages per second. Returns None if the rate or the profile's duration is
+        unknown.
+        """
         if not rate or self.seconds <= 0:
             return None
         return value / (1e9 if self.kind == "cpu" else 1) / (self.seconds * rate)
 
 
 def usage(bundle: Bundle) -> dict[CostKind, ClusterProfile]:
-    """Return CPU time, allocated bytes, allocations and live heap."""
+    """Return the cluster's profiles for CPU time, allocated bytes, allocations and live heap."""
 
     def by_kind() -> dict[CostKind, ClusterProfile]:
         kinds: tuple[CostKind, ...] = get_args(CostKind)
@@ -191,7 +208,10 @@ def usage(bundle: Bundle) -> dict[CostKind, ClusterProfile]:
 
 
 def call_sites(bundle: Bundle) -> list[CallSite]:
-    """Return the call sites of non-idle goroutines, starting with the largest group."""
+    """Return the lines of code at which goroutines were running or blocked.
+
+    The line with the most goroutines comes first. Idle workers are excluded.
+    """
 
     def find() -> list[CallSite]:
         nodes = profiles.read(bundle)
@@ -204,16 +224,19 @@ def call_sites(bundle: Bundle) -> list[CallSite]:
 
 
 def cite_function(bundle: Bundle, files: Iterable[str], frame: Frame) -> tuple[Citation, ...]:
-    """Return citations of a function by name, because binary profiles have no line numbers."""
+    """Return references to a function in the given profile files.
+
+    A binary file has no lines to point to, so each reference contains the function's name instead.
+    """
     readable = [file for file in dict.fromkeys(files) if bundle.sha256(file)]
     return tuple(bundle.cite(file, excerpt=frame.function) for file in readable[:MAX_CITATIONS])
 
 
 def cite_goroutines(bundle: Bundle, site: CallSite) -> tuple[Citation, ...]:
-    """Return citations that show goroutines waiting at a call site.
+    """Return references to the dumps and profiles that show goroutines waiting at a call site.
 
-    A line of a text dump comes first, if available. For binary profiles, a node's sample with the
-    most goroutines at the site is cited.
+    A text dump is listed first if available. When a node has several snapshots, the snapshot with
+    the most waiting goroutines is used.
     """
     nodes, lines, files = profiles.read(bundle), list[Citation](), list[str]()
     for node in sorted(site.counts, key=lambda node: -site.nodes[node])[: MAX_CITATIONS - 1]:

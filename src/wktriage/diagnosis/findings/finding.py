@@ -1,4 +1,4 @@
-"""What a detector returns: a line of code, what was measured there, and what a fix could gain."""
+"""Defines ``Finding``, which describes a suspicious line of code and the evidence against it."""
 
 from __future__ import annotations
 
@@ -46,10 +46,12 @@ _COMPONENTS = {
 
 
 class Proof(IntEnum):
-    """How much the evidence of a finding proves.
+    """The strength of the evidence that a line of code caused a problem.
 
-    ``WEAK``: it accounts for the symptom, but a slow disk, link or host would look the same.
-    ``FIRM``: nothing but the code makes goroutines or memory behave like this.
+    Attributes:
+        NONE: The evidence does not show that the code is the cause.
+        WEAK: The code could be the cause, but so could a slow disk, network or host.
+        FIRM: Only the code can explain the evidence.
     """
 
     NONE = 0
@@ -58,10 +60,13 @@ class Proof(IntEnum):
 
 
 class Gain(NamedTuple):
-    """The maximum saving from fixing a finding, as a share (0 to 1) of the cost ``budget``.
+    """The largest possible saving from fixing a piece of code.
 
-    ``amount`` is the saving per message in seconds, bytes or a count, or None if it is unknown.
-    ``samples`` is the number of profiler samples at the line, or None for an exact measurement.
+    Attributes:
+        budget: The cost that a fix would reduce, such as "cpu_time".
+        share: The fraction of that cost that could be saved, from 0 to 1.
+        amount: The saving per message in seconds, bytes or objects, or None if unknown.
+        samples: The number of profiler samples behind the estimate, or None if the value is exact.
     """
 
     budget: Budget
@@ -71,22 +76,24 @@ class Gain(NamedTuple):
 
     @property
     def sure(self) -> float:
-        """A conservative estimate: the share minus one standard deviation of sampling error."""
+        """A cautious estimate of the saving, which is ``share`` minus its standard error."""
         if self.samples is None:
             return self.share
         return self.share * (1 - 1 / math.sqrt(max(1.0, self.samples)))
 
 
 class PowerLaw(NamedTuple):
-    """How one kind of cost grows with the size of a cluster.
+    """The growth of a cost, fitted to the formula ``cost = c * size ** exponent``.
+
+    The size is a property of the workload, such as the number of users.
 
     Attributes:
-        expected: The normal exponent for this cost.
-        values: The cost at each size.
-        label: The service or store, if the cost comes from a metric.
-        seconds: The run duration to which counts of recurring work are scaled.
-        blocks: The first and last line of each basic block, with its count at each size.
-        bundles: The id of the run for each of the finding's citations.
+        expected: The exponent that is normal for this cost.
+        values: The measured cost at each size.
+        label: The name of the RPC service or store, if the cost comes from a metric.
+        seconds: The run length to which the values were normalized, if the work is periodic.
+        blocks: The line range of each basic block, and its execution count at each size.
+        bundles: The IDs of the runs that the finding's citations refer to, in the same order.
     """
 
     kind: MeterKind
@@ -101,28 +108,29 @@ class PowerLaw(NamedTuple):
 
 
 class Fact(msgspec.Struct, frozen=True):
-    """Something that a detector saw. ``verdict/wording/`` has a template for each subclass."""
+    """The base class for the observations that a detector attaches to a finding.
+
+    Each subclass has a message template in ``verdict/wording/``.
+    """
 
 
 @dataclass(frozen=True)
 class Finding:
-    """A line of code with its measurement.
+    """A line of code that is slow, wastes memory or fails, and the supporting evidence.
 
     Attributes:
-        frame: The line. For an error, this is where it was logged.
-        share: The fraction (0 to 1) of the latency, CPU time, memory or failures, depending on
-            ``kind``.
-        per_message: The cost per message in seconds, bytes or a count.
-        nodes: The affected nodes. Empty means all nodes.
-        frames: The most frequent call path to the line. For the kind "growth", the line is followed
-            by the functions that grow with it.
+        frame: The location of the line. For an error, this is the line that logged it.
+        share: The fraction of the latency, CPU time, memory or failures that the line accounts for.
+        per_message: The cost per message in seconds, bytes or objects.
+        nodes: The affected nodes. An empty tuple means all nodes.
+        frames: The most frequent call stack of the line. A "growth" finding instead lists the line
+            and the functions whose cost grows with it.
         error: The text of the error.
-        gain: The possible saving. It is None if the finding is a side effect of another line, or if
-            a fix saves nothing per message.
-        remedy: The name of the advice for an error that is not a defect in the code.
-        law: The fitted growth, for the kind "growth".
-        changed: The rank among the changes since the reference run, starting at 1. It is 0 if the
-            finding is not a change.
+        gain: The possible saving, or None if changing this line would save nothing per message.
+        remedy: The key of the advice to show if the error is not a bug in the code.
+        law: The fitted growth curve of a "growth" finding.
+        changed: The position in the list of changes since the reference run, starting at 1. The
+            value is 0 if the finding does not come from a comparison.
     """
 
     kind: Kind
@@ -142,15 +150,18 @@ class Finding:
 
     @property
     def component(self) -> str:
-        """The part of the server that the line belongs to; "none" if its path does not say."""
+        """The server component that contains the line, or "none" if it is not recognized.
+
+        The component is inferred from the path of the source file.
+        """
         named = (part for word, part in _COMPONENTS.items() if word in self.frame.file)
         return next(named, "none")
 
     def noting(self, fact: Fact) -> Finding:
-        """Return the finding with one more fact."""
+        """Return a copy of this finding with ``fact`` appended to its facts."""
         return replace(self, facts=(*self.facts, fact))
 
 
 def named(frame: Frame) -> str:
-    """Return function and line for a sentence: ``message.(*App).Send (send.go:488)``."""
+    """Format a stack frame for display, such as ``message.(*App).Send (send.go:488)``."""
     return f"{frame.name} ({frame.position})" if frame.file else frame.name

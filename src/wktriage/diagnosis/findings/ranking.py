@@ -1,4 +1,4 @@
-"""Ranks and merges the findings of all detectors by how much a fix could save."""
+"""Sorts findings by how much a fix could save, and merges findings about the same code."""
 
 from __future__ import annotations
 
@@ -13,9 +13,12 @@ from wktriage.profiles.consumers import HELPER_DEPTH
 
 
 class Rank(NamedTuple):
-    """How a kind of finding ranks: by its ``tier``, then by its gain times ``worth``.
+    """The parameters that determine the priority of one kind of finding.
 
-    A finding is worth fixing if the share that a fix could save exceeds ``least``.
+    Attributes:
+        tier: The priority group. Findings in lower tiers are listed first.
+        least: The fraction of a cost that a fix must save to be worthwhile.
+        worth: The weight applied to the saving when findings in the same tier are sorted.
     """
 
     tier: int
@@ -51,9 +54,11 @@ LISTED_PER_KIND, MIN_LISTED_SHARE = 3, 0.01
 
 
 def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Finding]:
-    """Sort findings: crashes, leaks, changes since the reference run, then by possible gain.
+    """Return the findings sorted from most to least important.
 
-    ``lead`` is put first among the findings of its tier.
+    Crashes come first, then leaks, then functions whose cost changed since the reference run. The
+    remaining findings are sorted by how much a fix could save. The finding passed as ``lead`` is
+    moved to the front of its priority group.
     """
 
     def order(finding: Finding) -> tuple[int, bool, float, bool]:
@@ -70,11 +75,13 @@ def ranked(findings: Iterable[Finding], lead: Finding | None = None) -> list[Fin
 
 
 def merged(findings: Iterable[Finding], cause: Finding | None = None) -> list[list[Finding]]:
-    """Group the ranked findings that are worth fixing by the work that they measure.
+    """Group the findings that refer to the same code, and sort the groups by importance.
 
-    The first finding of a group represents it. The cause is preferred, then a change since the
-    reference run, then time over allocations. For the same function, an exact count is preferred
-    over samples. The group of the cause comes first.
+    For example, a function's CPU usage and its allocations form one group. Findings that are not
+    worth fixing are dropped. The group that contains ``cause`` comes first.
+
+    Each group starts with the finding that is most useful to show. For example, CPU time is
+    preferred over allocations, and exact counts are preferred over samples.
     """
     groups = [[cause]] if cause else []
     worth = filter(is_worth_fixing, findings)
@@ -94,9 +101,11 @@ def _is_sampled(first: Finding, finding: Finding) -> bool:
 
 
 def listed(findings: Sequence[Finding], cause: Finding | None) -> list[Finding]:
-    """Return the cause, then the first few ranked findings of each kind.
+    """Select the findings to show in the verdict from a list that is sorted by importance.
 
-    A finding that has no proof is only listed if its share is at least ``MIN_LISTED_SHARE``.
+    The result starts with ``cause`` and has at most ``LISTED_PER_KIND`` findings of each kind. A
+    finding smaller than ``MIN_LISTED_SHARE`` is omitted unless the evidence marks it as a possible
+    cause.
     """
     kept, kinds = [cause] if cause else [], Counter([cause.kind] if cause else [])
     for finding in findings:
@@ -108,20 +117,32 @@ def listed(findings: Sequence[Finding], cause: Finding | None) -> list[Finding]:
 
 
 def first_of(findings: Sequence[Finding], *groups: Sequence[Kind]) -> list[Finding]:
-    """Return the first finding of each group of kinds that has any."""
+    """Return the first matching finding for each group of finding kinds.
+
+    For example, ``first_of(findings, WAITS, LEAKS)`` returns the first wait and the first leak. A
+    group without a match is skipped.
+    """
     firsts = (next((f for f in findings if f.kind in kinds), None) for kinds in groups)
     return [finding for finding in firsts if finding]
 
 
 def is_worth_fixing(finding: Finding) -> bool:
-    """Return whether a finding is a change, or its gain exceeds the threshold for its kind."""
+    """Return whether fixing a finding could save enough to be worthwhile.
+
+    Each kind of finding has its own threshold. A function whose cost changed since the reference
+    run always qualifies.
+    """
     if finding.changed:
         return True
     return finding.gain is not None and finding.gain.sure > TABLE[finding.kind].least
 
 
 def stands_out(finding: Finding) -> bool:
-    """Return whether a finding is a leak, a panic, or clearly larger than in unchanged code."""
+    """Return whether a finding is clearly abnormal for a healthy server.
+
+    Leaks and panics are always abnormal. For other findings, the possible saving must be well above
+    the threshold at which a fix becomes worthwhile.
+    """
     rank = TABLE[finding.kind]
     return finding.gain is not None and finding.gain.sure * rank.worth > 1.5 * rank.least
 

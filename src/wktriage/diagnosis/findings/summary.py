@@ -1,6 +1,7 @@
-"""Summarizes a run's costs per message by function, for comparison with other runs.
+"""Summarizes how much time and memory each function used, so that runs can be compared.
 
-A bundle contains the summary of its reference run, so its verdict can be reproduced anywhere.
+Each bundle stores the summary of the earlier run that it is compared with. The comparison can
+therefore be repeated on a machine that does not have the earlier run.
 """
 
 from __future__ import annotations
@@ -68,10 +69,12 @@ TOTALS = (RATE, *LATENCIES, *COSTS.values(), "cost_calls")
 
 
 class Summary(NamedTuple):
-    """All that is needed to compare a run with another: its costs per message.
+    """The measurements of a run that are needed to compare it with other runs.
 
-    ``totals`` has them for the whole cluster, and ``profiles`` by call path. ``paths`` are the
-    critical paths of its messages; None without execution traces.
+    Attributes:
+        totals: The values for the whole cluster, such as CPU time per message.
+        profiles: The cost of each call stack in each type of profile.
+        paths: The critical paths of the messages, or None if the run has no execution traces.
     """
 
     run: str
@@ -82,7 +85,11 @@ class Summary(NamedTuple):
 
 
 def summarize(bundle: Bundle, signal: Callable[[str], float | None] | None = None) -> Summary:
-    """Return the summary of a run. Pass ``signal`` to look up already computed signals."""
+    """Summarize the latency and resource usage of a run for comparison with other runs.
+
+    ``signal`` is an optional function that returns a signal's value by name. Pass it to avoid
+    computing the signals again.
+    """
     return bundle.once(
         "summary", lambda: _summary(bundle, signal or signals.compute(bundle).number)
     )
@@ -212,7 +219,7 @@ class _Stored(msgspec.Struct):
 
 
 def encoded(summary: Summary) -> bytes:
-    """Return a summary as JSON, without stacks."""
+    """Serialize a summary as JSON. Full stack traces are omitted."""
     numbers: dict[str, int] = {}
 
     def row(cost: PathCost) -> _Row:
@@ -229,7 +236,7 @@ def encoded(summary: Summary) -> bytes:
 
 
 def decoded(data: bytes) -> Summary | None:
-    """Parse a run's summary from untrusted JSON; None if it is invalid."""
+    """Parse a run's summary from untrusted JSON, or return None if the data is invalid."""
     try:
         stored = msgspec.json.decode(data[:CAP], type=_Stored)
         found = {
@@ -245,7 +252,10 @@ def decoded(data: bytes) -> Summary | None:
 
 
 def carried(bundle: Bundle, file: str = REFERENCE) -> Summary | None:
-    """Return the summary of an earlier run that a bundle has in this file, if any."""
+    """Load the summary of an earlier run from a file in the bundle.
+
+    Returns None if the file is missing or invalid.
+    """
 
     def read() -> Summary | None:
         summary = decoded(bundle.read_bytes(file, CAP) or b"")
@@ -257,10 +267,10 @@ def carried(bundle: Bundle, file: str = REFERENCE) -> Summary | None:
 
 
 def paths_with_reference(bundle: Bundle, reference: Bundle | None) -> TracedPair | None:
-    """Return the critical paths of a run, paired with the paths of its reference run.
+    """Return the critical paths of a run and of the earlier run that it is compared with.
 
-    The result is None if ``bundle`` has no execution traces. If the caller passes no ``reference``,
-    the reference paths come from the summary that ``bundle`` stores, if it has such a summary.
+    If ``reference`` is None, the earlier paths are loaded from the summary stored in ``bundle``.
+    Returns None if ``bundle`` has no execution traces.
     """
     if not bundle.execution_traces:
         return None

@@ -1,4 +1,4 @@
-"""Compares the critical paths in a bundle's execution traces with those of a reference run."""
+"""Compares the execution traces of two runs to find where messages now wait longer."""
 
 from __future__ import annotations
 
@@ -31,11 +31,13 @@ Mismatch = Literal["nodes", "messages", "links", "load"]
 
 
 def covers(traced: Traced, send: float | None, delivery: float | None) -> bool:
-    """Return whether the paths explain the mean ``send`` and ``delivery`` latency (seconds).
+    """Return whether the execution traces account for most of the measured latency.
 
-    The paths can fall short for several reasons: the problem ended before tracing, messages take
-    longer than the trace, messages queue before their handler, or they cannot be followed to other
-    hosts.
+    ``send`` and ``delivery`` are the mean latencies in seconds. The delivery latency is only
+    considered if deliveries were slow.
+
+    Traces can miss part of the latency. For example, the slowdown may have ended before tracing
+    began, or a message may take longer than the whole trace.
     """
     known = {name: costs.mean * (1 - costs.unknown_share) for name, costs in traced.costs.items()}
     late = delivery if delivery and delivery > SLOW_S else 0.0
@@ -46,7 +48,7 @@ def covers(traced: Traced, send: float | None, delivery: float | None) -> bool:
 
 @dataclass(frozen=True)
 class TracedPair:
-    """The critical paths of a run's messages, and those of its reference run if it has one."""
+    """The execution trace results of a run and, optionally, of an earlier run for comparison."""
 
     now: Traced
     reference: Traced | None = None
@@ -74,17 +76,23 @@ class TracedPair:
 
     @property
     def compared(self) -> Mapping[Journey, tuple[PathCosts, PathCosts]]:
-        """The costs before and now for sends and deliveries, if they are comparable."""
+        """A mapping from "send" and "delivery" to their (old, new) latency breakdowns.
+
+        The mapping is empty if the traces of the two runs cannot be compared.
+        """
         return {} if self.mismatch else self._in_both
 
     @property
     def slower(self) -> list[Journey]:
-        """The journeys (send, delivery) whose typical latency rose by more than the noise."""
+        """The operations ("send" or "delivery") that became significantly slower."""
         return [journey for journey, pair in self.compared.items() if path_costs.is_slower(*pair)]
 
     @property
     def slower_network(self) -> tuple[float, float] | None:
-        """A send's network seconds before and now, if sends and a link both became slower."""
+        """The (old, new) network time per send in seconds, if the network became slower.
+
+        The value is None unless both the send latency and the round-trip time between nodes rose.
+        """
         was = self.reference.round_trip if self.reference else None
         if "send" not in self.slower or was is None:
             return None
@@ -94,14 +102,17 @@ class TracedPair:
 
     @cached_property
     def grown(self) -> list[tuple[Journey, PathChange]]:
-        """The functions in which messages wait more, each once, the likely cause first."""
+        """The waits that have increased since the reference run.
+
+        Each function appears at most once. The most likely cause of the slowdown comes first.
+        """
         return _unique_by_function(
             (journey, c) for journey, (more, _) in self._changes.items() for c in more
         )
 
     @cached_property
     def shrunk(self) -> list[tuple[Journey, PathChange]]:
-        """The functions in which messages wait less, each once."""
+        """The waits that have decreased since the reference run, with one entry per function."""
         return _unique_by_function(
             (journey, c) for journey, (_, less) in self._changes.items() for c in less
         )

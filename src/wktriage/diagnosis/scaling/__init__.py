@@ -1,17 +1,19 @@
-"""Finds the code whose cost grows faster with the size of a cluster than it should.
+"""Finds code whose cost grows too quickly as the number of users or channels increases.
 
-The method is empirical computational complexity (Goldsmith, Aiken & Wilkerson 2007, *trend-prof*):
-run one build at several sizes, such as numbers of users, and fit ``cost = c * size ** exponent``
-for each piece of code. The message rate stays the same, so work for messages should not grow at all
-(exponent 0), and work that is done once for each user may grow in proportion (exponent 1).
+The same build is run at several *sizes*, such as 250, 1000 and 4000 users. The formula ``cost = c *
+size ** exponent`` is then fitted to each piece of code. The method comes from *trend-prof*
+(Goldsmith, Aiken & Wilkerson 2007).
+
+All runs use the same message rate, so the cost of handling messages should stay constant (exponent
+0). Work that is done once per user should grow linearly (exponent 1).
 
     users                          250      1000        4000    exponent
     a loop in the login         31 000   500 000   8 000 000           2    a finding
     creating a session             250      1000        4000           1    as expected
     storing a message              600       600         600           0    as expected
 
-``fit.py`` computes exponents. ``statements.py`` applies them to the exact counts of Go's coverage
-counters, and ``window.py`` to profiles and metrics. :func:`fit` ranks and merges what both find.
+The entry point is :func:`fit`. ``statements.py`` analyzes Go's coverage counters, and ``window.py``
+analyzes profiles and metrics. Both modules use ``fit.py`` to calculate exponents.
 """
 
 from __future__ import annotations
@@ -45,11 +47,14 @@ run. In six real searches, the number of functions differed by less than 2 %."""
 
 
 class Scaling(NamedTuple):
-    """The result of fitting all costs against the size of the cluster.
+    """The result of analyzing how costs grow with the number of users or channels.
 
-    ``groups`` has the findings that grow too fast, the worst first; a group is about the same code.
-    ``as_expected`` has a few costs that grow normally, for contrast. ``unknown`` is what could not
-    be measured. ``counted`` is false if the build had no coverage counters.
+    Attributes:
+        groups: The costs that grow too quickly, starting with the worst. Findings about the same
+            code are grouped together.
+        as_expected: A few costs that grow normally, for comparison.
+        counted: Whether Go coverage counts were available for all runs.
+        unknown: The reasons why some costs could not be measured.
     """
 
     groups: list[list[Finding]]
@@ -59,9 +64,10 @@ class Scaling(NamedTuple):
 
 
 def shortfall(bundle: Bundle) -> str | None:
-    """Return a phrase such as "12 of 20 messages/s were acknowledged" if a run fell short.
+    """Return a description of the problem if the servers could not keep up with the load.
 
-    None if the servers acknowledged at least 80 % of the offered messages, however slowly.
+    An example is "12 of 20 messages/s were acknowledged". Returns None if the servers reached at
+    least 80 % of the target rate.
     """
     # The simulator's own counters don't move in a short window.
     metrics, acknowledged = Metrics.from_bundle(bundle), 0.0
@@ -76,10 +82,13 @@ def shortfall(bundle: Bundle) -> str | None:
 def value_of(
     cost: GrowthEntry, bundle: Bundle, dimension: Dimension, *, same_build: bool = True
 ) -> float | None:
-    """Measure a fitted cost, such as the executions of one line, again in another run.
+    """Measure a previously reported cost in another run, for example to verify a fix.
 
-    The result is in ``cost.unit``; None if that run lacks the evidence. Without ``same_build``,
-    line numbers may have moved, so the function's busiest line is taken.
+    Pass ``same_build=False`` if the code has changed. Line numbers may then have moved, so the
+    function's most frequently executed line is measured instead of the original line.
+
+    Returns:
+        The value in ``cost.unit``, or None if the run lacks the required data.
     """
     if cost.kind == "statements":
         nodes = counts.read(bundle)
@@ -96,10 +105,10 @@ def value_of(
 
 
 def fit(runs: Runs) -> Scaling:
-    """Return the costs that grow too fast with the size in these runs.
+    """Find the costs that grow too quickly as the number of users or channels increases.
 
-    A cost that only jumps at the largest size is listed as unknown unless the host had spare CPU,
-    because an overload also causes a jump in retries and queue lengths.
+    A cost that rises only in the largest run may be a side effect of an overloaded host. Such a
+    cost is reported as unknown, unless ``runs.jumps`` indicates that the host had spare CPU.
     """
     found = _fit(runs)
     if not runs.jumps:

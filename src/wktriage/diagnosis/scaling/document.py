@@ -1,4 +1,4 @@
-"""The types in which a case stores the result of a scaling fit."""
+"""Defines the format in which the results of a scaling analysis are saved."""
 
 from __future__ import annotations
 
@@ -57,19 +57,27 @@ class GrowthEntry(msgspec.Struct, frozen=True):
 
     @property
     def weight(self) -> float:
-        """The cost extrapolated to four times the largest size, relative to today's total."""
+        """The predicted cost at four times the largest tested size.
+
+        The value is relative to the measured cost of all code. For example, 2.0 means that this
+        line alone would cost twice as much as all code did in the largest run.
+        """
         return float(self.share * TEST_SIZE_FACTOR**self.exponent)
 
     def at(self, ratio: float) -> float:
-        """Predict the cost at ``ratio`` times the largest measured size, by the power law."""
+        """Predict the cost for a size that is ``ratio`` times the largest tested size."""
         return float(self.values[-1] * ratio**self.exponent)
 
 
 class Fit(msgspec.Struct, frozen=True):
-    """The stored result of fitting costs against these cluster ``sizes``.
+    """The saved result of analyzing how costs grow with the number of users or channels.
 
-    ``findings`` grow too fast, the worst first; ``as_expected`` are a few that grow normally.
-    ``unknown`` says what could not be measured. ``counted`` is false without coverage counters.
+    Attributes:
+        sizes: The tested sizes, such as 250, 1000 and 4000 users.
+        findings: The costs that grow too quickly, starting with the worst.
+        as_expected: A few costs that grow normally, for comparison.
+        counted: Whether Go coverage counts were available for all runs.
+        unknown: Descriptions of the costs that could not be measured.
     """
 
     sizes: tuple[int, ...]
@@ -80,7 +88,7 @@ class Fit(msgspec.Struct, frozen=True):
 
 
 def amount(value: float, unit: str) -> str:
-    """Return a value with its unit: "2.7 million runs", "3 MB per second"."""
+    """Format a value with its unit, such as "2.7 million runs" or "3 MB per second"."""
     if unit.startswith("bytes"):
         return show(value, "bytes") + unit.removeprefix("bytes")
     words = ((1e12, " trillion"), (1e9, " billion"), (1e6, " million"))

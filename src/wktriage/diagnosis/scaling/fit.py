@@ -1,21 +1,22 @@
-"""Fits a power law, ``cost = c * size ** exponent``, to a cost that was measured at several sizes.
+"""Fits the formula ``cost = c * size ** exponent`` to a cost measured at several sizes.
 
-This is log-log regression: the exponent is the slope of log(cost) over log(size). If four times
-the users cost sixteen times as much, it is 2:
+The exponent is the slope of a regression line on a log-log scale. For example, if four times as
+many users cost sixteen times as much, the exponent is 2:
 
 >>> from wktriage.request.dimensions import DIMENSIONS
 >>> runs = Runs(DIMENSIONS["users"], sizes=[250, 1000, 4000], bundles=[])
 >>> round(runs.exponent([100, 1600, 25_600]), 2)
 2.0
 
-Constant work hides growth at small sizes. With 1000 added to each cost, a line through all three
-points has a slope of 1.15. So if the last step is steeper than that line, it alone counts:
+A fixed overhead can hide growth at small sizes. Adding 1000 to each cost above would lower the
+slope to 1.15. To limit this effect, only the two largest sizes are used if they give a steeper
+slope:
 
 >>> round(runs.exponent([1100, 2600, 26_600]), 2)
 1.68
 
-A cost that only rises at the largest size is a *jump*, and no power law. An overloaded host causes
-jumps, too, so they only count if ``Runs.jumps`` is set:
+A rise that appears only at the largest size is called a *jump*. An overloaded host can cause jumps,
+so they are ignored unless ``Runs.jumps`` is set:
 
 >>> runs.exceeds([100, 1600, 25_600], 1.5), runs.exceeds([100, 100, 25_600], 1.5)
 (True, False)
@@ -57,11 +58,14 @@ MAX_EXPONENT = 3.0
 
 @dataclass(frozen=True)
 class Runs:
-    """The input of a fit: one run for each cluster size, the smallest first.
+    """A series of runs at increasing sizes, such as 250, 1000 and 4000 users.
 
-    ``short`` is an extra, shorter run at the largest size. ``followed`` names functions and metric
-    labels that are reported if they grow, however small they are. With ``jumps``, a sudden rise at
-    only the largest size counts as growth; set it if the host had spare CPU there.
+    Attributes:
+        short: An extra, shorter run at the largest size. It is used to distinguish one-time work
+            from periodic work.
+        followed: The functions and metric labels whose growth is reported even at a low cost.
+        jumps: Whether a cost that rises only in the largest run counts as growing. Enable this
+            option only if the host had spare CPU in that run.
     """
 
     dimension: Dimension
@@ -72,11 +76,14 @@ class Runs:
     jumps: bool = False
 
     def fitted(self, values: Sequence[float], least: float = 0.0) -> list[tuple[int, float]]:
-        """Choose the (size, value) points to fit an exponent to, given a value for each size.
+        """Return the (size, value) points from which the growth exponent should be calculated.
 
-        Values up to ``least`` are noise and are dropped; if one of the last two is, the result is
-        empty, unless it counts as a jump. If the last step is steeper than the whole fit, only its
-        two points are returned, since constant work hides growth at small sizes.
+        ``values`` contains one cost per size. Costs at or below ``least`` are dropped as noise. If
+        the last two points rise more steeply than the whole series, only those points are returned,
+        because fixed overhead hides growth at small sizes.
+
+        The list is empty if either of the last two costs is noise. As an exception, ``self.jumps``
+        allows a rise from the noise level at the largest size.
         """
         if self.jumps and 0 < least < values[-1] and values[-2] <= least:
             return [(self.sizes[-2], least), (self.sizes[-1], values[-1])]
@@ -88,18 +95,24 @@ class Runs:
         return last_step if steeper_at_end else points
 
     def exponent(self, values: Sequence[float], least: float = 0.0) -> float | None:
-        """Return k in ``value = c * size ** k``; None if too few values are above ``least``.
+        """Fit the formula ``value = c * size ** k``, and return the exponent k.
 
-        It is fitted to the points that :meth:`fitted` chooses, and capped at ``MAX_EXPONENT``.
+        The exponent is capped at ``MAX_EXPONENT``. Values at or below ``least`` are ignored as
+        noise. Returns None if too few values remain.
         """
         return min(_slope(points), MAX_EXPONENT) if (points := self.fitted(values, least)) else None
 
     def exceeds(self, values: Sequence[float], exponent: float, least: float = 0.0) -> bool:
-        """Return whether the values, one for each size, grow at least like ``size ** exponent``.
+        """Return whether a cost grows at least as fast as ``size ** exponent``.
 
-        The step to the largest size must be that steep, but no sudden jump, and earlier steps half
-        as steep. With ``jumps``, the last step is enough if it is also at least linear. Values up
-        to ``least`` are ignored as noise.
+        ``values`` contains one cost per size. Costs at or below ``least`` are ignored as noise. On
+        a log-log scale, the remaining costs must meet three conditions:
+
+        1. The slope between the last two sizes is at least ``exponent``.
+        2. Every earlier slope is at least half of ``exponent``.
+        3. The last slope is not drastically steeper than the earlier slopes.
+
+        If ``self.jumps`` is true and the last slope is at least 1, the first condition is enough.
         """
         before = max(values[-2], least)
         if self.jumps and 0 < before < values[-1]:
@@ -128,16 +141,19 @@ def offered(bundle: Bundle) -> float:
 
 
 def running_since(bundle: Bundle) -> float:
-    """Return when the warm-up ended, in epoch seconds; if that is unknown, the window's start."""
+    """Return the Unix time at which the warm-up ended.
+
+    If that time was not recorded, the start of the measurement is returned instead.
+    """
     start, _ = bundle.window or (0.0, 1.0)
     return parse_time((bundle.read_json("window.json") or {}).get("running_since")) or start
 
 
 def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
-    """Return the seconds that a run was under load, from its warm-up to the end of its window.
+    """Return the number of seconds for which a run was under load, including the warm-up.
 
-    If the size is a number of users, half the time in which they connected is added, since half of
-    them were there on average.
+    When the analysis varies the number of users, half of the connection phase is also counted. On
+    average, half of the users are online during that phase.
     """
     (_, end), running = bundle.window or (0.0, 1.0), running_since(bundle)
     warmup = parse_duration(bundle.workload.get("warmup")) or 0.0
@@ -149,11 +165,16 @@ def loaded_seconds(bundle: Bundle, dimension: Dimension) -> float:
 def finding(
     frames: Frames, share: float, law: PowerLaw, fact: Fact, cited: Mapping[str, Sequence[Citation]]
 ) -> Finding:
-    """Build the finding for a cost that grows too fast with the size of the cluster.
+    """Build a finding for a cost that grows too quickly with the number of users or channels.
 
-    ``frames`` has the line, followed by the functions that grow with it. ``share`` is its current
-    fraction of all work, and ``cited`` has the citations by run. The gain is the fraction that this
-    cost would have at four times the largest size.
+    The possible saving is estimated for four times the largest tested size.
+
+    Args:
+        frames: The responsible line, followed by the functions whose cost grows with it.
+        share: The fraction of the total cost that this code caused in the largest run.
+        law: The fitted growth curve.
+        fact: The observation to show in the report.
+        cited: A mapping from each run ID to the evidence in that run.
     """
     grown = share * TEST_SIZE_FACTOR ** round(law.exponent, 2)
     return Finding(

@@ -1,22 +1,24 @@
-"""Finds the loops that run too often at a larger size, from Go's coverage counters.
+"""Uses Go's coverage counters to find loops that scale badly.
 
-A build with ``-cover`` counts how often each basic block runs. As in *trend-prof* (Goldsmith, Aiken
-& Wilkerson 2007), a power law is fitted to the counts of each block. The *size* is the number of
-*items*, such as users or channels.
+A build with ``-cover`` counts how often each basic block runs. This module fits a power law to each
+block's counts, as in *trend-prof* (Goldsmith, Aiken & Wilkerson 2007). The *size* of a run is its
+number of *items*, such as users or channels.
 
-Counts cover the whole life of a process, so they mix one-time work with *steady* work, which
-repeats for as long as the cluster runs. A shorter run at the largest size tells them apart:
+The counts include both one-time work and *steady* work, which repeats while the cluster runs. An
+extra, shorter run separates the two types, because only steady work depends on the duration:
 
     users, seconds of load   250, 30   1000, 30    4000, 30    4000, 15   exponent
     accept a connection          250       1000        4000        4000   1, one-time
     scan all users each second  7500     30 000     120 000      60 000   1, steady: suspect
     search a list at login    31 000    500 000   8 000 000   8 000 000   2, one-time: suspect
 
-1. A block is *suspect* if it grows faster than in proportion, or if it is steady and visits all
-   items again and again.
-2. The functions that a suspect loop calls grow with it. They are its *helpers*, and are reported
-   with it. Counters don't record callers, so these come from profiles, or from equal counts.
-3. A suspect with its helpers is a finding if it has enough of all executed statements.
+The analysis has three steps:
+
+1. Mark a block as *suspect* if its count grows faster than linearly, or if it repeatedly scans all
+   items.
+2. Group each suspect loop with the functions that it calls (its *helpers*). Coverage counters do
+   not record callers, so calls are inferred from profiles or from matching counts.
+3. Report each group that accounts for a large enough fraction of all executed statements.
 """
 
 from __future__ import annotations
@@ -68,10 +70,12 @@ SAME_CALLS_TOLERANCE = 0.03
 
 
 class StatementsGrow(Fact, frozen=True):
-    """The fact that a block of code runs too often as the cluster grows.
+    """The measurements of a code block whose execution count grows too quickly.
 
-    ``points`` are pairs of size and execution count. ``of_messages`` means that the work is done
-    for messages, and not for idle users or channels.
+    Attributes:
+        dimension: The quantity that was increased, such as the number of users.
+        points: The (size, execution count) pairs.
+        of_messages: Whether messages cause the work, as opposed to idle users or channels.
     """
 
     dimension: Dimension
@@ -81,10 +85,12 @@ class StatementsGrow(Fact, frozen=True):
 
 @dataclass(eq=False)
 class Function:
-    """A Go function, and how often each of its basic blocks ran on all nodes together.
+    """The coverage counts of one Go function, summed over all nodes.
 
-    ``counts`` maps a block's first and last line to a count for each size, followed by that of the
-    short run. ``statements`` is how many it executed at the largest size.
+    Attributes:
+        counts: A mapping from each basic block's line range to its execution count in each run. The
+            runs are ordered by size, and the extra short run comes last.
+        statements: The number of statements that the function executed in the largest run.
     """
 
     frame: Frame
@@ -93,17 +99,17 @@ class Function:
 
     @property
     def calls(self) -> list[int]:
-        """How often the function was called in each run: the counts of its first block."""
+        """The number of times that the function was called in each run."""
         return next(iter(self.counts.values()))
 
 
 @dataclass(frozen=True, eq=False)
 class GrowingBlock:
-    """The basic block of a function whose execution count grows most with the cluster's size.
+    """A basic block that runs more often as the number of users or channels increases.
 
     Attributes:
-        values: The execution count at each size.
-        steady: Whether the block runs repeatedly, instead of once per item.
+        values: The execution count at each tested size.
+        steady: Whether the block keeps running over time, rather than once per user or channel.
         loops: Whether each call of the function does more work at a larger size.
         suspect: Whether the count grows faster than expected.
     """
@@ -118,14 +124,15 @@ class GrowingBlock:
 
     @property
     def power(self) -> int:
-        """The nearest whole exponent."""
+        """The growth exponent, rounded to the nearest integer."""
         return round(self.exponent)
 
 
 class Statements:
-    """Analyses the coverage counts of all runs for code that grows with the cluster's size.
+    """Finds code that scales badly by comparing the Go coverage counts of several runs.
 
-    ``nodes`` has a list of per-node counts for each size, and then one for the short run.
+    ``nodes[i][j]`` contains the counts from node j in run i. The runs must be ordered by size,
+    followed by the extra short run if there is one.
     """
 
     def __init__(self, runs: Runs, nodes: Sequence[Sequence[Counts]]) -> None:
@@ -219,10 +226,11 @@ class Statements:
 
     @property
     def may_miss_idle_work(self) -> bool:
-        """Whether periodic work for idle channels may be mistaken for one-time work.
+        """Whether the analysis may overlook periodic work for idle channels.
 
-        That happens if the warm-up created too few channels, since both kinds of work then grow
-        with the length of the run.
+        Periodic work is recognized because a longer run does more of it. If the warm-up did not
+        create all channels, a longer run also does more one-time setup. The two types of work then
+        look alike.
         """
         return self._one_time_ratio > math.sqrt(self._duration_ratio)
 
@@ -314,10 +322,13 @@ class Statements:
         return growth.loops and (called or growth.function in self._resident)
 
     def responsible(self, frames: Frames) -> Frame:
-        """Return the frame of a stack to blame for work that grows with the cluster's size.
+        """Return the stack frame that most likely causes a cost to grow in larger runs.
 
-        That is the innermost function whose loop gets longer, or else the outermost one that is
-        called more often, or else the top frame.
+        The first match in this list is returned:
+
+        1. The innermost function whose loop has more iterations in larger runs.
+        2. The outermost function that is called more often in larger runs.
+        3. The top frame of the stack.
         """
         growing = [
             (f, self._growing[at]) for f in frames if (at := self._function_at(f)) in self._growing
@@ -367,11 +378,12 @@ class Statements:
     # -- results
 
     def findings(self) -> Iterator[Finding]:
-        """Yield one finding for each group of functions whose counts grow too fast together.
+        """Yield findings for the code whose execution count grows too quickly.
 
-        Each suspect is merged into the caller that seems to cause its growth. A group is only
-        reported if that caller has a growing loop or is itself called too often, and if the group
-        has ``LEAST_STATEMENT_SHARE`` of all executed statements or a function in ``Runs.followed``.
+        A growing loop also raises the counts of the functions that it calls, so the loop and those
+        functions are reported as one finding. A finding must account for at least
+        ``LEAST_STATEMENT_SHARE`` of all executed statements, unless it includes a function listed
+        in ``Runs.followed``.
         """
         suspects = [growth for growth in self._growing.values() if growth.suspect]
         groups: dict[GrowingBlock, list[Function]] = defaultdict(list)
@@ -409,16 +421,21 @@ class Statements:
         return runs.dimension.idle_calls and self._is_steady(calls) and in_proportion
 
     def as_expected(self, most: int) -> list[Finding]:
-        """Return up to ``most`` of the busiest functions whose linear growth is harmless."""
+        """Return examples of functions whose cost grows linearly, as expected.
+
+        The busiest functions come first. ``most`` is the maximum number of results.
+        """
         linear = (g for g in self._growing.values() if not g.suspect and abs(g.exponent - 1) < 0.1)
         return [self._cost(growth, [], 1) for growth in list(linear)[:most]]
 
     def making(self, totals: Sequence[float], words: Sequence[str]) -> list[Frame]:
-        """Guess which functions perform the RPCs or commits that a metric counts.
+        """Guess which functions make the RPCs or commits that a metric counts.
 
-        A function matches if its call count is close to ``totals`` at each size, and its name
-        contains all ``words`` of the metric's label. If a growing loop calls a matching function,
-        that loop comes first.
+        ``totals`` contains the metric's value in each run, and ``words`` contains the words in its
+        label. A function matches if its call counts are close to those values and its name contains
+        all of those words.
+
+        If a match is called from a loop that scales badly, the loop is listed before the matches.
         """
         named = [
             function
@@ -475,9 +492,10 @@ def _alike(counts: Sequence[float], others: Sequence[float], tolerance: float) -
 
 
 def executions(cost: GrowthEntry, nodes: Sequence[Counts], *, same_build: bool) -> float:
-    """Return how often the line of a fitted cost was executed on these nodes of another run.
+    """Return how often the line described by ``cost`` was executed on the given nodes.
 
-    In another build, lines may have moved, so the function's busiest line is taken.
+    If ``same_build`` is false, line numbers may have changed. The count of the function's most
+    frequently executed line is then returned instead.
     """
     by_line: Counter[int] = Counter()
     for node in nodes:

@@ -1,7 +1,7 @@
-"""Fits power laws to the costs that profiles and server metrics show during each run.
+"""Uses profiles and server metrics to find costs that scale badly.
 
-These sources reveal costs that statement counts miss: work in libraries, and slow calls that
-execute few statements.
+These sources reveal costs that Go's coverage counters miss, such as work inside libraries and slow
+calls that execute few statements.
 """
 
 from __future__ import annotations
@@ -50,10 +50,13 @@ Blame = Callable[[Frames], Frame]
 
 @dataclass
 class MeasuredCost:
-    """One kind of cost in one run, on all nodes: by function, or by the label of a counter.
+    """One type of cost in one run, such as CPU time, summed over all nodes.
 
-    ``sample`` is the value that one observation represents. ``frames`` has each function's line,
-    followed by its callees. ``totals`` has each counter's value since the process started.
+    Attributes:
+        values: The cost of each function. For a cost from a metric, the keys are label values.
+        sample: The cost that a single sample represents.
+        frames: The source location of each function, followed by the functions that it calls.
+        totals: The value of each counter since the processes started.
     """
 
     values: dict[str, float] = field(default_factory=lambda: defaultdict(float))
@@ -64,15 +67,18 @@ class MeasuredCost:
     totals: dict[str, float] = field(default_factory=lambda: defaultdict(float))
 
     def cite(self, bundle: Bundle, name: str) -> list[Citation]:
-        """Cite a counter's series, or else the function in a profile."""
+        """Return a reference to the metric or profile in which a cost was measured.
+
+        ``name`` is a metric's label value or a function name.
+        """
         in_profiles = [bundle.cite(file, excerpt=name) for file in self.files[:1]]
         return [self.series[name]] if name in self.series else in_profiles
 
 
 class CostGrows(Fact, frozen=True):
-    """The fact that a profiled cost or a metric grows too fast with the size of the cluster.
+    """The measurements of a cost that grows too quickly with the number of users or channels.
 
-    ``points`` are the pairs of size and value that were fitted.
+    ``points`` contains the (size, cost) pairs from which the growth was calculated.
     """
 
     dimension: Dimension
@@ -80,7 +86,11 @@ class CostGrows(Fact, frozen=True):
 
 
 def measure(kind: WindowMeterKind, bundle: Bundle, blame: Blame) -> MeasuredCost | None:
-    """Return one kind of cost in its unit (see ``UNITS``), or None if a node lacks the evidence."""
+    """Measure one type of cost in a run, such as CPU time or RPC calls.
+
+    ``UNITS`` lists the unit of each type. For waits, the ``blame`` callback chooses the responsible
+    frame of each stack. Returns None if the data is missing for any node.
+    """
     match kind:
         case "calls":
             return _counted(bundle, RPC, "service")
@@ -153,9 +163,10 @@ def _counted(
 
 
 def expected_exponent(kind: WindowMeterKind, runs: Runs) -> int:
-    """Return the exponent with which a kind of cost may normally grow with the cluster's size.
+    """Return the normal growth exponent for a type of cost (0 is constant, 1 is linear).
 
-    For heap, CPU and allocations, it depends on what grows. For RPCs, commits and waits it is 0.
+    RPCs, commits and waits should stay constant. For CPU and memory, the exponent depends on which
+    quantity the runs increase, such as users or channels.
     """
     if kind == "heap":
         return runs.dimension.heap
@@ -165,10 +176,11 @@ def expected_exponent(kind: WindowMeterKind, runs: Runs) -> int:
 def findings(
     kind: WindowMeterKind, runs: Runs, statements: Statements | None
 ) -> list[Finding] | None:
-    """Return the costs of one kind that grow faster than they should; None if a run lacks them.
+    """Return findings for the code whose cost of the given kind grows faster than expected.
 
-    A cost is ignored if it is too small to fit, or if it is less than half as high in the short
-    run.
+    Very small costs are ignored as noise. A cost is also ignored if a second, shorter run at the
+    same size does not reproduce at least half of it. Returns None if any run lacks the required
+    data.
     """
     blame: Blame = statements.responsible if statements else lambda frames: frames[0]
     read = [measure(kind, bundle, blame) for bundle in (*runs.bundles, runs.short) if bundle]

@@ -1,7 +1,10 @@
-"""Signals: named measurements of a bundle, each with a unit, a value and citations.
+"""Computes signals from the evidence that was collected during a run.
 
-There is one module for each area. Every signal in the catalogue (catalogue.yml) is computed for
-every bundle; without evidence it is unknown, with a reason.
+A signal is a named measurement, such as ``send_errors``. It has a value, a unit, and citations that
+point to the evidence. If the evidence is missing, the value is unknown and the signal says why.
+
+The file catalogue.yml lists all signals. The modules of this package compute them, grouped by
+topic.
 """
 
 from __future__ import annotations
@@ -21,10 +24,10 @@ AREAS = [import_module(f"{__name__}.{module.name}") for module in iter_modules(_
 
 
 def compute(bundle: Bundle, *, strict: bool = False) -> SignalSet:
-    """Compute every signal of the catalogue, once for an opened bundle.
+    """Compute all signals in the catalogue from the evidence in a bundle.
 
-    If damaged evidence raises an exception, the signals are unknown. With ``strict`` (for tests),
-    the exception is raised.
+    By default, the result is cached, and signals with damaged evidence are marked as unknown. Tests
+    can pass ``strict=True`` to skip the cache and get an exception for damaged evidence.
     """
 
     def read() -> SignalSet:

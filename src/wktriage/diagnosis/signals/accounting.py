@@ -1,11 +1,20 @@
 """Checks that every acknowledged message is delivered to each receiver exactly once.
 
-This is a conservation check like Jepsen's total-queue, but it uses counters. A *cut* is one reading
-of the counters of all nodes. Between two cuts, each step must pass on everything that it received,
-except for messages in flight. The steps are: expected (``owed``), passed to delivery (``handed``),
-resolved to users (``recipients``), assigned to a session (``bound``), sent to the client
-(``written``), and acknowledged by the client (``received``). For example, if half of the messages
-go to groups of ten, a message has (9 + 1) / 2 = 5 receivers on average:
+The servers count messages at each step of the delivery pipeline. Each step must pass on everything
+that it received, except for messages that are still in flight. If two steps disagree, deliveries
+were lost or duplicated. Jepsen's total-queue checker uses the same idea.
+
+The steps are:
+
+1. ``owed``: The sender got an acknowledgement, so deliveries are expected.
+2. ``handed``: The message was passed to the delivery workers.
+3. ``recipients``: The server looked up the users who should receive the message.
+4. ``bound``: The delivery was assigned to a client's session.
+5. ``written``: The delivery was sent to the client.
+6. ``received``: The client acknowledged the delivery.
+
+In the following example, half of the messages go to one person, and half go to groups of ten. A
+message therefore has (1 + 9) / 2 = 5 receivers on average:
 
     step         counted                             as deliveries   difference
     owed         3000 acknowledged messages                  15000
@@ -15,9 +24,10 @@ go to groups of ten, a message has (9 + 1) / 2 = 5 receivers on average:
     written      12250                                       12250            0
     received     12246                                       12246           -4
 
-In a window of 30 s, the rate is 500 deliveries per second. The tolerance is about 70 deliveries:
-0.1 s of traffic, two group messages, and the queue contents. So 2749 deliveries (18 %) were lost
-before they were assigned to a session. The other differences are within the tolerance.
+The example covers 30 s, so the rate is 500 deliveries per second. The tolerance is about 70
+deliveries, which allows for 0.1 s of traffic, two group messages, and the queue contents. Only
+``bound`` exceeds the tolerance. This shows that 2749 deliveries (18 %) were lost before they were
+assigned to a session.
 """
 
 from __future__ import annotations
@@ -76,12 +86,18 @@ PERIOD_SHARE = 0.95
 
 
 class Traffic(NamedTuple):
-    """The load that was offered: its users, and messages per second to persons and to groups.
+    """The load that the clients were asked to send.
 
-    A group has ``members``, of whom ``online`` are connected. ``seats`` is the number of receivers
-    of all channels together. ``sent_rate`` is what the load generator measured; it is only given if
-    the times of the scrapes are unknown. If groups differ in size, ``members`` and ``online`` are
-    means over the messages, and ``largest_group`` has the most members that are online.
+    Attributes:
+        users: The number of users.
+        person_rate: The person-to-person messages per second.
+        group_rate: The group messages per second.
+        members: The size of a group, averaged over all group messages.
+        online: The number of connected members of a group, averaged in the same way.
+        seats: The number of receivers, summed over all channels.
+        sent_rate: The measured messages per second. It is only set if the scrape times are unknown,
+            and is then used to estimate the time between the scrapes.
+        largest_group: The highest number of connected members in any group.
     """
 
     users: float
@@ -95,20 +111,26 @@ class Traffic(NamedTuple):
 
     @property
     def rate(self) -> float:
-        """All offered messages per second."""
+        """The total rate of person and group messages, in messages per second."""
         return self.person_rate + self.group_rate
 
     def receivers(self, members: float) -> float:
-        """Return the mean number of receivers per message for a group size of ``members``."""
+        """Return the mean number of receivers per message.
+
+        A person message has one receiver. A group message has ``members - 1`` receivers, because
+        the sender does not receive its own message.
+        """
         return (self.person_rate + self.group_rate * (members - 1)) / self.rate
 
 
 class Delays(NamedTuple):
-    """The delays, in seconds, by which counters may lag behind each other without any loss.
+    """The normal delays that make one message counter lag behind another.
 
-    ``delivery`` is the time to deliver a message, and ``client`` is the time to acknowledge it.
-    ``scrapes`` is the time between the scrapes of different nodes. If ``scrapes`` is None, it is
-    estimated from the nodes' own clocks, which lag on a node without spare CPU.
+    Attributes:
+        delivery: The seconds that a server needs to deliver a message.
+        client: The seconds that a client needs to acknowledge a delivery.
+        scrapes: The seconds between the scrapes of different nodes. If the value is None, it is
+            estimated from the nodes' own clocks, which run slow when the CPU is saturated.
     """
 
     delivery: float = 0.0
@@ -117,9 +139,14 @@ class Delays(NamedTuple):
 
 
 class StepTolerance(NamedTuple):
-    """The number of deliveries by which a step's count may be below or above the previous step's.
+    """The allowed difference between the delivery counts of two pipeline steps.
 
-    The tolerance allows for messages in flight. It is infinite if their number is unknown.
+    Counts differ slightly because some messages are still in flight. A limit is infinite if the
+    number of such messages is unknown.
+
+    Attributes:
+        fewer: The maximum shortfall of the later step, in deliveries.
+        more: The maximum surplus of the later step, in deliveries.
     """
 
     fewer: float
@@ -132,11 +159,18 @@ class StepTolerance(NamedTuple):
 
 @dataclass(frozen=True)
 class Miscount:
-    """A mismatch between the numbers of deliveries that two steps of the pipeline counted.
+    """A mismatch between the delivery counts of two pipeline steps.
 
-    ``difference`` is positive if ``step`` counted more than ``previous``, and negative if it
-    counted fewer. ``share`` is its size relative to all deliveries. ``step_share`` is its size
-    relative to the count of ``previous``. Times are epoch seconds.
+    Attributes:
+        previous: The earlier step.
+        step: The later step.
+        difference: The later count minus the earlier count. A negative value means that deliveries
+            were lost, and a positive value means that they were duplicated.
+        share: The size of the mismatch as a fraction of all deliveries.
+        step_share: The size of the mismatch as a fraction of the earlier count.
+        node: The responsible node, if a single node stands out.
+        since: The start of the affected period, in epoch seconds.
+        until: The end of the affected period, in epoch seconds.
     """
 
     previous: DeliveryStep
@@ -151,11 +185,16 @@ class Miscount:
 
 @dataclass(frozen=True)
 class Balance:
-    """Compares how many deliveries each step of the delivery pipeline counted in a period.
+    """Compares the delivery counts of all pipeline steps over a period of time.
 
-    ``first`` and ``last`` are its ends. A *cut* is one reading of the counters of all nodes.
-    ``one_device`` means that no user has two connections, even if the ``traffic`` is unknown.
-    ``interim`` means that a later cut shows what became of the deliveries pending at ``last``.
+    Attributes:
+        first: The counters of all nodes at the start of the period.
+        last: The counters of all nodes at the end of the period.
+        traffic: The load that the clients were asked to send, or None if it is unknown.
+        delays: The normal delays between the counters.
+        one_device: Whether each user is known to have at most one connection.
+        interim: Whether the period ends in the middle of the run. If so, pending deliveries do not
+            count as lost, because they can still complete.
     """
 
     first: Cut
@@ -187,10 +226,10 @@ class Balance:
 
     @cached_property
     def seconds(self) -> float:
-        """The length of the period between the first and the last reading of the counters.
+        """The number of seconds between the first and the last reading of the counters.
 
-        If the traffic has a ``sent_rate``, the times of the scrapes are unknown. The length is then
-        the number of acknowledged messages divided by that rate.
+        If the times of the readings are unknown, the duration is estimated by dividing the number
+        of acknowledged messages by ``traffic.sent_rate``.
         """
         if self.traffic and self.traffic.sent_rate and self.acknowledged:
             return self.acknowledged / self.traffic.sent_rate
@@ -330,7 +369,7 @@ class Balance:
 
     @property
     def all_online(self) -> bool:
-        """Whether all users of the workload were connected, so that all deliveries are expected."""
+        """Whether all users were connected at both the start and the end of the period."""
         return self.traffic is not None and not self._absent_users
 
     @cached_property
@@ -418,7 +457,7 @@ class Balance:
         }
 
     def tolerance(self, previous: DeliveryStep, step: DeliveryStep) -> StepTolerance:
-        """Return by how many deliveries the counts of two steps may differ without any defect."""
+        """Return the allowed difference between the delivery counts of two pipeline steps."""
         passed = STEPS[STEPS.index(previous) + 1 : STEPS.index(step) + 1]
         between_nodes = previous not in ("bound", "written")
         slack = self._slack + (self._skew if between_nodes else 0.0)
@@ -444,14 +483,18 @@ class Balance:
     # -- what does not add up ---------------------------------------------------------------------
 
     def difference(self, previous: DeliveryStep, step: DeliveryStep) -> float:
-        """Return how many more deliveries a step counted than an earlier one; 0 if unknown."""
+        """Subtract the delivery count of an earlier pipeline step from the count of a later step.
+
+        The result is 0 if either count is unknown.
+        """
         counted = self.deliveries
         return counted[step] - counted[previous] if {previous, step} <= counted.keys() else 0.0
 
     def node_differences(self, previous: DeliveryStep, step: DeliveryStep) -> dict[str, float]:
-        """Return for each node how many more deliveries ``step`` counted than ``previous``.
+        """Compare the delivery counts of two pipeline steps separately for each node.
 
-        The result is empty if the counters can't be attributed to nodes.
+        The result maps each node name to the count at ``step`` minus the count at ``previous``. It
+        is empty if the counts cannot be broken down by node.
         """
         grown, nodes = self.by_node, list(self.last)
         if step == "handed" and self.grown.get("stored") and "handed" in grown:
@@ -476,11 +519,13 @@ class Balance:
 
     @cached_property
     def miscounts(self) -> list[Miscount]:
-        """The steps that lose or duplicate deliveries, in pipeline order and without times.
+        """The losses and duplicates that were found, in the order of the pipeline steps.
 
-        If only the total difference from ``owed`` to ``written`` exceeds its tolerance, it is
-        attributed to the step that contributes most. Losses and duplicates on different nodes are
-        listed even if they cancel out.
+        Small differences at several steps can add up to a significant total. In that case, the
+        total is attributed to the step with the largest difference. If one node loses deliveries
+        and another node duplicates them, both problems are listed even if they cancel out.
+
+        The ``since`` and ``until`` fields are filled in later by :func:`account_for`.
         """
         links = list(pairwise(self.deliveries))
         found = [miscount for link in links for miscount in self._miscounts_at(*link)]
@@ -536,7 +581,11 @@ class Balance:
 class MessageAccount(NamedTuple):
     """The result of checking a run for lost or duplicate deliveries.
 
-    ``write_delays`` has each node's longest ``Balance.write_delay``, if the counts agree.
+    Attributes:
+        balance: The delivery counts of the whole measurement.
+        miscounts: The losses and duplicates that were found.
+        write_delays: Maps each node to the longest time, in seconds, that deliveries waited to be
+            sent to clients. The times are only estimated if nothing was lost or duplicated.
     """
 
     balance: Balance
@@ -545,20 +594,20 @@ class MessageAccount(NamedTuple):
 
     @property
     def lost(self) -> list[Miscount]:
-        """The losses, the largest first."""
+        """The mismatches that show lost deliveries, sorted from largest to smallest."""
         return sorted((m for m in self.miscounts if m.difference < 0), key=lambda m: m.difference)
 
     @property
     def repeated(self) -> list[Miscount]:
-        """The miscounts with duplicate deliveries, the largest first."""
+        """The mismatches that show duplicate deliveries, sorted from largest to smallest."""
         return sorted((m for m in self.miscounts if m.difference > 0), key=lambda m: -m.difference)
 
     @property
     def unchecked(self) -> list[DeliveryStep]:
-        """The delivery steps whose tolerance is so wide that a loss of 5 % would go unnoticed.
+        """The pipeline steps at which a loss of 5 % of the deliveries would go unnoticed.
 
-        If the final steps of the pipeline have no counters, they are also listed. A step that has a
-        miscount always counts as checked.
+        A loss goes unnoticed if the tolerance is too wide or the necessary counters are missing.
+        Steps at which a mismatch was found are never listed.
         """
         balance, checked = self.balance, {"owed"}
         for previous, step in pairwise(balance.deliveries):
@@ -574,10 +623,15 @@ class MessageAccount(NamedTuple):
 def account_for(
     cuts: Sequence[Cut], traffic: Traffic | None, delays: Delays, *, one_device: bool = False
 ) -> MessageAccount | None:
-    """Check for lost and duplicate deliveries, given at least two readings of all counters.
+    """Check the nodes' message counters for lost and duplicate deliveries.
 
-    Returns None if a node restarted (which resets its counters), if no message was acknowledged, or
-    if the deliveries sent to clients were not counted.
+    ``cuts`` must contain at least two readings of the counters, in chronological order.
+
+    The result is None if the check is impossible for one of these reasons:
+
+    - A node restarted, which resets its counters.
+    - No message was acknowledged.
+    - The number of deliveries sent to clients is unknown.
     """
     first, last = cuts[0], cuts[-1]
     if any(restarted(first[node], last[node]) for node in last):

@@ -1,9 +1,12 @@
-"""Loads the signal catalogue.
+"""Loads the signal definitions from catalogue.yml.
 
-A signal that needs no code has one of these keys: ``from`` for a metric (:class:`MetricSource`),
-``lines`` for the number of log lines with one of these texts, ``over`` for the ratio of two
-signals, or ``beside`` to compare a node's signal with the median of its peers (with ``best: true``,
-the best of them).
+Simple signals need no Python code. Their entry in the file uses one of these keys:
+
+- ``from`` reads a Prometheus metric (see :class:`MetricSource`).
+- ``lines`` counts the log lines that contain any of the listed texts.
+- ``over`` divides one signal by another.
+- ``beside`` divides a node's value by the median of the other nodes. With ``best: true``, the
+  lowest value of the other nodes replaces the median.
 """
 
 from __future__ import annotations
@@ -24,7 +27,7 @@ Choice = dict[str, str | tuple[str, ...]]
 
 @cache
 def catalogue() -> dict[str, dict[str, Any]]:
-    """Return the signal catalogue by name (title, unit, scope, meaning, source)."""
+    """Return a dictionary that maps each signal name to its entry in catalogue.yml."""
     entries = read_mapping(Path(__file__).with_name("catalogue.yml"))["signals"]
     return {entry["name"]: entry for entry in entries}
 
@@ -35,19 +38,19 @@ def title(name: str) -> str:
 
 
 class MetricSource(Declared, frozen=True):
-    """The definition of a signal that is read from a metric (``from`` in catalogue.yml).
+    """Describes how to compute a signal from a Prometheus metric (``from`` in catalogue.yml).
 
     Attributes:
-        value: What to compute. A histogram has "mean", "p99", "slow" (the share of slow
-            observations) and "counted" (the increase of its count). A counter has "growth". A gauge
-            has "highest" and "last".
+        value: The statistic to compute. For a counter, use "growth". For a gauge, use "highest" or
+            "last". For a histogram, use "mean", "p99", "slow" (the share of slow observations) or
+            "counted" (the number of observations).
         family: The name of the metric family.
         labels: The label values of the series to include.
         without: The label values of the series to exclude.
-        behind: A histogram of the wait that precedes the measured time and is included in it.
-        over: A gauge with the capacity by which the value is divided.
-        plus: A signal that is added to the growth, for events that the family does not count.
-        per_message: Whether to divide the growth by the sends that all nodes acknowledged.
+        behind: The name of a histogram of queueing time to include in the latency.
+        over: The name of a capacity gauge to divide the value by.
+        plus: The name of another signal to add to the counter's growth.
+        per_message: Whether to divide the growth by the number of successful sends in the cluster.
         cluster: How to combine the values of the nodes.
     """
 
@@ -62,7 +65,7 @@ class MetricSource(Declared, frozen=True):
     cluster: Literal["sum", "max"] = "sum"
 
     def takes(self, labels: Mapping[str, str]) -> bool:
-        """Return whether a series with these labels is selected."""
+        """Return whether the labels of a time series pass the include and exclude filters."""
         return all(labels.get(k, "") in _some(v) for k, v in self.labels.items()) and not any(
             labels.get(k, "") in _some(v) for k, v in self.without.items()
         )
@@ -74,7 +77,11 @@ def _some(value: str | tuple[str, ...]) -> tuple[str, ...]:
 
 @cache
 def sources() -> Mapping[str, MetricSource]:
-    """Return the metrics for signals, by signal. Raises UsageError for an invalid entry."""
+    """Map the name of each metric-based signal to its definition.
+
+    Raises:
+        UsageError: A definition in catalogue.yml is invalid.
+    """
     return {
         name: convert(entry["from"], MetricSource, f"catalogue.yml: {name}")
         for name, entry in catalogue().items()

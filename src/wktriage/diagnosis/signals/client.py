@@ -18,14 +18,22 @@ def reports_at_end(sample: Sample) -> bool:
 
 
 def measured(ctx: Context, pointer: str) -> Seen:
-    """Return a number of the measured run; it is unknown if it is missing or negative."""
+    """Read a number from the load generator's results in load.json.
+
+    ``pointer`` is a path below the "run" key, such as "sendack/mean". A missing or negative number
+    is reported as unknown.
+    """
     value, cites = ctx.document(FILE, f"/run/{pointer}")
     amount = number(value)
     return Seen(amount if amount is not None and amount >= 0 else None, cites)
 
 
 def totals(ctx: Context) -> dict[str, Seen]:
-    """Compute rates and errors from the totals in load.json, if there are no status samples."""
+    """Compute the message rates and error counts from the totals in load.json.
+
+    This is a fallback for runs without status samples. The result is empty if the run has status
+    samples, or if load.json does not say how many messages were sent.
+    """
     sent, seconds, unsent = (measured(ctx, name) for name in ("sent", "seconds", "unsent"))
     count, failed = number(sent.value), measured(ctx, "send_errors")
     if ctx.samples or count is None:

@@ -1,4 +1,8 @@
-"""Accounts for the verifying client's traffic, which the servers count with the simulator's."""
+"""Adjusts the message counts for the extra traffic that the verifying client sends.
+
+The servers' counters include messages from both the load generator and the verifying client.
+Without an adjustment, the client's messages would distort the check for lost deliveries.
+"""
 
 from __future__ import annotations
 
@@ -26,10 +30,13 @@ def messages_in_window(bundle: Bundle) -> list[SentMessage]:
 
 
 def added_to(load: Traffic, bundle: Bundle) -> Traffic | None:
-    """Return the simulator's load plus the client's, or None if the client's is unknown.
+    """Add the traffic of the verifying client to the traffic of the load generator.
 
-    For example, 2 messages/s to groups of 12 and 10 messages/s to groups of 6 have as many
-    receivers as 12 messages/s to groups of 7.
+    Group sizes are averaged over the messages. For example, 2 messages/s to groups of 12 plus 10
+    messages/s to groups of 6 become 12 messages/s to groups of 7.
+
+    If the run did not use the client, ``load`` is returned unchanged. If the client's traffic is
+    unknown, the result is None.
     """
     if isinstance(result := verify(bundle), str) or bundle.window is None:
         return load if result == NOT_REQUESTED else None
@@ -56,7 +63,11 @@ def added_to(load: Traffic, bundle: Bundle) -> Traffic | None:
 
 
 def without_retries(readings: Sequence[NodeCounts], node: str, bundle: Bundle) -> list[NodeCounts]:
-    """Return a node's counters without the repeated acknowledgements that it sent to the client."""
+    """Subtract the verifying client's retries from a node's message counters.
+
+    A retried message can be acknowledged twice, but it is delivered only once. Without this
+    correction, the second acknowledgement would look like a lost message.
+    """
     if isinstance(result := verify(bundle), str):
         return list(readings)
     history = result.history

@@ -1,11 +1,12 @@
-"""The context in which signals are computed: shared evidence, and a registry of functions.
+"""Registers the functions that compute signals, and gives them access to the evidence.
 
-A function is registered for the signals that it computes::
+To register a function, decorate it with the names of its signals::
 
     @of_nodes("node_gc_cpu_share", cluster="max", why="no CPU profile")
     def _collecting(ctx: Context, node: str) -> Found: ...
 
-It runs when one of them is first needed, so that signals can be computed from other signals.
+Signals are computed on first use, so a function can read other signals regardless of the order of
+registration.
 """
 
 from __future__ import annotations
@@ -37,9 +38,12 @@ _DAMAGE = (ValueError, KeyError, IndexError, TypeError, ArithmeticError, Attribu
 class Seen(NamedTuple):
     """The value of a signal, and the citations that support it.
 
-    The value counts as unknown if it is None or has no citations. If the signal describes an event,
-    the event started between ``not_before`` and ``since`` (epoch seconds). ``fact`` holds
-    structured details for messages, such as a forecast.
+    Attributes:
+        value: The measured value, or None if it is unknown.
+        cites: References to the evidence. A value without citations is treated as unknown.
+        since: For an event, the time at which it was first observed, in epoch seconds.
+        not_before: For an event, its earliest possible start, in epoch seconds.
+        fact: Structured details for the report, such as a forecast.
     """
 
     value: Value
@@ -74,9 +78,13 @@ _OF_GATE: dict[str, _Reader] = {}
 
 
 def of_run(*names: str, why: str = MISSING) -> Callable[[F], F]:
-    """Register a function ``f(ctx)`` that computes these cluster-wide signals.
+    """Return a decorator that registers a function for computing cluster-wide signals.
 
-    ``why`` is the reason to show if it finds no value.
+    The function is called as ``f(ctx)``.
+
+    Args:
+        *names: The names of the signals that the function computes.
+        why: The explanation to show if the function finds no value.
     """
 
     def register(read: F) -> F:
@@ -88,9 +96,14 @@ def of_run(*names: str, why: str = MISSING) -> Callable[[F], F]:
 
 
 def of_nodes(*names: str, cluster: str = "", why: str = MISSING) -> Callable[[F], F]:
-    """Register a function ``f(ctx, node)`` that computes these per-node signals.
+    """Return a decorator that registers a function for computing per-node signals.
 
-    ``cluster`` says how to combine the nodes' values for the cluster: sum, max, min or "" (never).
+    The function is called as ``f(ctx, node)``.
+
+    Args:
+        *names: The names of the signals that the function computes.
+        cluster: Pass "sum", "max" or "min" to also combine the nodes' values into a cluster value.
+        why: The explanation to show if the function finds no value.
     """
 
     def register(read: F) -> F:
@@ -103,9 +116,11 @@ def of_nodes(*names: str, cluster: str = "", why: str = MISSING) -> Callable[[F]
 
 
 def of_gate(*names: str, why: str = MISSING) -> Callable[[F], F]:
-    """Register a function that overrides these signals for runs of WuKongIM's gate.
+    """Return a decorator that registers a signal function for WuKongIM's CI load test (the gate).
 
-    The function receives the context, the ``GateRun``, and a node's name ("" for the cluster).
+    When a gate run is analyzed, the function replaces the usual implementation of the named
+    signals. It is called as ``f(ctx, gate_run, node)``. For a cluster-wide signal, ``node`` is an
+    empty string.
     """
 
     def register(read: F) -> F:
@@ -139,7 +154,11 @@ class Context:
     """Gives access to the evidence and the signals of a bundle, and caches both."""
 
     def __init__(self, bundle: Bundle, *, strict: bool = False) -> None:
-        """Keep the bundle; nothing is read yet. ``strict`` raises errors from damaged evidence."""
+        """Create a context that reads evidence from the bundle on demand.
+
+        If ``strict`` is true, damaged evidence raises an exception instead of making a signal
+        unknown.
+        """
         self.bundle = bundle
         self.nodes = bundle.nodes
         self.window = bundle.window
@@ -151,45 +170,48 @@ class Context:
 
     @cached_property
     def samples(self) -> list[status.Sample]:
-        """All status samples that have a time."""
+        """The timestamped samples of the load generator's status, including failed requests."""
         return status.samples(self.bundle)
 
     @cached_property
     def answered(self) -> list[status.Sample]:
-        """The samples for which the simulator answered."""
+        """The samples of the load generator's status, excluding failed requests."""
         return [s for s in self.samples if s.state is not None]
 
     @cached_property
     def metrics(self) -> Metrics:
-        """Scrapes before, during and after the window."""
+        """The Prometheus metrics that were scraped before, during and after the measurement."""
         return Metrics.from_bundle(self.bundle)
 
     @cached_property
     def usage(self) -> dict[str, usage.Usage]:
-        """CPU, memory and state by node and wk-sim."""
+        """The CPU usage, memory usage and process state of each node and load generator."""
         return usage.read(self.bundle, self.bundle.nodes)
 
     @cached_property
     def senders(self) -> tuple[str, ...]:
-        """The processes of the load generator."""
+        """The names of the load generator's processes."""
         return usage.senders(self.bundle)
 
     @cached_property
     def hosts(self) -> list[host_cpu.HostSamples]:
-        """The samples of each host."""
+        """The resource usage samples of each host."""
         return host_cpu.read(self.bundle, self.span)
 
     @cached_property
     def health(self) -> dict[str, list[health.Probe]]:
-        """Probes by node."""
+        """The results of each node's health probes."""
         return health.read(self.bundle)
 
     def usage_of(self, entity: str) -> list[UsageSample]:
-        """Return all resource samples of a node or a load generator, also outside the window."""
+        """Return the resource usage samples of a node or load generator for the entire run."""
         return self.usage[entity].samples if entity in self.usage else []
 
     def events(self, node: str) -> list[jsonl.Row]:
-        """Return the events of a node's container in the window (or the recording)."""
+        """Return a node's container events, such as exits, that occurred during the measurement.
+
+        If the run has no measurement window, the whole recording is used.
+        """
         rows = usage.events(self.bundle, self.nodes).get(node, [])
         return [row for row in rows if within(self.span, row.time)]
 
@@ -222,19 +244,23 @@ class Context:
 
     @cached_property
     def logs(self) -> dict[str, logs.NodeLogs]:
-        """Log templates by node and wk-sim."""
+        """The log messages of each node and of the load generator, grouped by message template."""
         return self.bundle.once("logs", self._scan_logs)
 
     @cached_property
     def config(self) -> dict[str, Any]:
-        """The workload that the simulator reports, {} if it never did."""
+        """The workload settings that the load generator reported, or ``{}`` if it reported none."""
         return next((s.config for s in self.samples if s.config), {})
 
     def asked(self, field: str, key: str = "") -> Any:
-        """Return the value that the simulator reports for a field of the workload.
+        """Return the value of a workload setting.
 
-        If the simulator does not report the field, the requested value is returned. Pass ``key`` if
-        the field has a different name in the requested workload.
+        The value comes from the load generator's status if possible, and otherwise from the
+        workload that the user requested.
+
+        Args:
+            field: The name of the setting in the load generator's status.
+            key: The name of the setting in the requested workload, if that name is different.
         """
         return self.config.get(field, self.bundle.workload.get(key or field))
 
@@ -265,12 +291,16 @@ class Context:
         return signal
 
     def seen(self, name: str, node: str | None = None) -> Seen:
-        """Return a signal before rounding, with all citations and times."""
+        """Return the unrounded value of a signal, together with all of its citations."""
         self.signal(name, node)
         return self.found[name, node]
 
     def everywhere(self, name: str) -> list[Signal]:
-        """Return a signal for the run and for each node, depending on its scope."""
+        """Return the cluster-wide value of a signal, followed by its value on each node.
+
+        Some signals exist only for the cluster or only for nodes. The list then contains only those
+        values.
+        """
         scope = catalogue()[name]["scope"]
         scopes: list[str | None] = [None] if scope in ("cluster", "both") else []
         scopes += self.nodes if scope in ("node", "both") else ()
@@ -304,7 +334,7 @@ class Context:
         self.signals.add(Signal(name, unit, value, node, cites, *times, fact=seen.fact))
 
     def value(self, name: str, node: str | None = None) -> Any:
-        """Return the value of a signal, None if unknown."""
+        """Return the value of a signal, or None if the value is unknown."""
         return self.signal(name, node).value
 
     def number(self, name: str, node: str | None = None) -> float | None:
@@ -318,7 +348,10 @@ class Context:
     # -- citing -------------------------------------------------------------------------------
 
     def cite_status(self, field: str, *samples: status.Sample) -> list[Citation]:
-        """Return a citation of ``field`` for each sample, or of the error if the sample failed."""
+        """Return citations that point to one field in each of the given status samples.
+
+        If a status request failed, its citation points to the error message instead.
+        """
         cites = []
         for sample in samples:
             pointer = f"/status/{field}" if sample.state is not None else "/error"
@@ -326,14 +359,21 @@ class Context:
         return cites
 
     def cite_row(self, file: str, row: jsonl.Row, pointer: str) -> Citation:
-        """Return a citation of the value that a JSON pointer selects in a row of a JSONL file."""
+        """Return a citation of one value in a row of a JSONL file.
+
+        ``pointer`` is the JSON pointer to the value, such as "/status/state". If the value is
+        missing or is not a scalar, the whole row is cited.
+        """
         value = pointed(row.data, pointer)
         if not isinstance(value, bool | int | float | str):
             return self.bundle.cite(file, line=row.line)
         return self.bundle.cite(file, line=row.line, pointer=pointer, value=value)
 
     def document(self, file: str, pointer: str) -> tuple[Any, list[Citation]]:
-        """Return a value from a JSON file with its citation; (None, []) if there is none."""
+        """Read a value from a JSON file in the bundle, and return ``(value, citations)``.
+
+        The result is ``(None, [])`` unless the JSON pointer leads to a string, number or boolean.
+        """
         content = self.bundle.once(f"json {file}", lambda: self.bundle.read_json(file))
         value = pointed(content, pointer)
         if not isinstance(value, bool | int | float | str):
@@ -357,9 +397,10 @@ class Context:
     def cite_usage(
         self, entity: str, samples: Sequence[UsageSample], field: str = ""
     ) -> list[Citation]:
-        """Return citations of the first and the last resource sample in ``samples``.
+        """Return citations for the resource usage samples of a node or load generator.
 
-        If ``field`` is given, the value of that field is cited for every sample instead.
+        By default, only the first and the last sample are cited. If you pass a field name, that
+        field is cited in every sample.
         """
         if entity not in self.usage or not samples:
             return []
@@ -372,25 +413,35 @@ class Context:
 
 
 def highest(readings: Iterable[Seen]) -> Seen:
-    """Return the first reading with the highest known value. It is unknown if all values are."""
+    """Return the reading with the highest value, or ``Seen(None)`` if no value is known."""
     known = (reading for reading in readings if reading.value is not None)
     return max(known, key=lambda reading: reading.amount, default=Seen(None))
 
 
 def pointed(document: object, pointer: str) -> Any:
-    """Return the value at a JSON pointer (objects only), None if there is none."""
+    """Look up a JSON pointer, such as "/run/sent", in nested dictionaries.
+
+    The result is None if the path does not exist. List indexes are not supported.
+    """
     for token in pointer.strip("/").split("/"):
         document = document.get(token) if isinstance(document, dict) else None
     return document
 
 
 def within(span: tuple[float, float] | None, time: float | None) -> bool:
-    """Return whether a time is in a span; False if either is unknown."""
+    """Return whether a time lies within a ``(start, end)`` interval, including both ends.
+
+    The result is False if either argument is None.
+    """
     return span is not None and time is not None and span[0] <= time <= span[1]
 
 
 def tidy(value: Value) -> Value:
-    """Round floats to six significant digits, and convert whole ones to integers."""
+    """Round or shorten a signal value for output.
+
+    A float is rounded to six significant digits, and a whole number such as 3.0 becomes an integer.
+    NaN and infinity become None. A string is truncated to 200 characters.
+    """
     if isinstance(value, float):
         if not isfinite(value):
             return None
@@ -400,15 +451,15 @@ def tidy(value: Value) -> Value:
 
 
 def ratio(part: float | None, whole: float | None) -> float | None:
-    """Return part / whole, None if one is unknown or the whole is 0."""
+    """Return ``part / whole``, or None if an argument is None or the divisor is 0."""
     return part / whole if part is not None and whole else None
 
 
 def peer_values(values: Mapping[str, float], *, best: bool = False) -> dict[str, float]:
     """Map each node to the median value of all other nodes.
 
-    If ``best`` is true, the lowest value of the other nodes is used instead. Use ``best`` for
-    service times, because two slow nodes out of three also raise the median.
+    With ``best=True``, the minimum is used instead of the median. The minimum is the better
+    baseline for latencies, because it stays low even if two out of three nodes are slow.
     """
     ordered, middle = sorted(values.values()), (len(values) - 2) // 2
     found = {}
@@ -421,6 +472,6 @@ def peer_values(values: Mapping[str, float], *, best: bool = False) -> dict[str,
 
 
 def quantile(values: Sequence[float], q: float) -> float | None:
-    """Return the nearest-rank quantile, None without values."""
+    """Return the quantile ``q`` using the nearest-rank method, or None if there are no values."""
     rank = ceil(round(q * len(values), 6))
     return sorted(values)[max(rank, 1) - 1] if values else None

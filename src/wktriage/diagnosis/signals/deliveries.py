@@ -44,9 +44,12 @@ SERIES_SECONDS = 10.0
 
 
 class Deliveries(NamedTuple):
-    """The check of a run for lost deliveries and missing routes.
+    """The result of checking a run for lost deliveries and missing presence routes.
 
-    ``cuts`` are the readings of all nodes' counters. ``account`` is None if they did not suffice.
+    Attributes:
+        cuts: The readings of all nodes' counters, in chronological order.
+        account: The losses and duplicates, or None if the counters could not be checked.
+        outage: The worst period in which connected users had no presence route, if any.
     """
 
     cuts: Sequence[Cut]
@@ -156,7 +159,11 @@ def _traffic(ctx: Context) -> Traffic | None:
 
 
 def cite_counts(bundle: Bundle, cut: Cut, name: str, node: str | None = None) -> list[Citation]:
-    """Cite a value of ``message_counts.SERIES`` on one node, or on each."""
+    """Return a citation of one counter or gauge for each node.
+
+    ``name`` is a key of ``message_counts.SERIES``, such as "routes". Pass ``node`` to cite only
+    that node.
+    """
     scrapes = (counts.scrape for each, counts in cut.items() if node in (None, each))
     return [
         bundle.cite(scrape.file, series=point.series, value=point.value)
@@ -168,7 +175,10 @@ def cite_counts(bundle: Bundle, cut: Cut, name: str, node: str | None = None) ->
 def cite_step(
     bundle: Bundle, account: MessageAccount, step: DeliveryStep, node: str | None = None
 ) -> list[Citation]:
-    """Cite a step's counter at the end and at the start, on this node or the first that has it."""
+    """Return citations of the final and initial counter values of a delivery pipeline step.
+
+    If ``node`` is None, the values come from the first node that exports the counter.
+    """
     name, balance = "acknowledged" if step == "owed" else step, account.balance
     ends = (cite_counts(bundle, cut, name, node) for cut in (balance.last, balance.first))
     return [citation for citations in ends for citation in citations[:1]]

@@ -1,4 +1,8 @@
-"""Distinguishes a removed or renamed metric family from one that has no observations yet."""
+"""Detects Prometheus metrics that a server version has removed or renamed.
+
+Some metrics are only exported after their first event, so an absent metric can simply mean zero. A
+removed or renamed metric must be treated as unknown instead.
+"""
 
 from __future__ import annotations
 
@@ -13,14 +17,14 @@ from wktriage.core.yaml_files import load_typed
 
 
 class Success(Declared, frozen=True):
-    """The label of a family that tells success from failure, and its values for success."""
+    """The label name and label values with which a metric marks successful operations."""
 
     label: str
     values: tuple[str, ...]
 
 
 class Families(Declared, frozen=True):
-    """The contents of families.yml, which explains them."""
+    """The rules for interpreting absent metrics. See families.yml for the meaning of each field."""
 
     after_first_event: dict[str, tuple[str, ...]]
     success: dict[str, Success]
@@ -30,17 +34,25 @@ class Families(Declared, frozen=True):
 
 @cache
 def load() -> Families:
-    """Return what is known about the families that are read."""
+    """Load the rules for interpreting absent metrics from families.yml."""
     return load_typed(Path(__file__).with_suffix(".yml"), Families)
 
 
 def missing(
     wanted: Iterable[str], scrape: Scrape, text: bytes, earlier: Scrape | None
 ) -> dict[str, str]:
-    """Return the wanted metric families that a node should export but does not.
+    """Find the metric families that a node should export but does not.
 
-    Each family maps to the missing name, which is the family itself or its series for successful
-    operations. ``text`` is the raw scrape.
+    Args:
+        wanted: The names of the families to look for.
+        scrape: The node's parsed metrics.
+        text: The raw text of the same scrape.
+        earlier: An earlier scrape of the node, which helps to rule out a truncated response.
+
+    Returns:
+        A dictionary that maps each missing family to the name to show to the user. If only the
+            series for successful operations is missing, the name includes its label, as in
+            ``family{result="ok"}``.
     """
     if scrape.cut or not scrape.whole:
         return {}
@@ -60,7 +72,12 @@ def missing(
 
 
 def expected(family: str, scrape: bytes) -> bool:
-    """Return whether the node of this scrape must export the family, unless it was renamed."""
+    """Return whether a metric family should be present in a scrape.
+
+    Some families are only exported after their first event. Such a family is expected if other
+    metrics show that the event has happened. It is also expected if its whole subsystem is absent,
+    because that indicates a renaming. All other families are always expected.
+    """
     witnesses = load().after_first_event.get(family)
     if witnesses is None:
         return True

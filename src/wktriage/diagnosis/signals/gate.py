@@ -1,4 +1,7 @@
-"""Signals of a run of WuKongIM's own gate: its criteria, its clients, its host, how it ended."""
+"""Computes signals from the results of the gate, which is the load test in WuKongIM's CI.
+
+The signals cover the pass criteria, client latency, host usage and outcome of the test.
+"""
 
 from __future__ import annotations
 

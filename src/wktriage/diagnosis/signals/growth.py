@@ -29,7 +29,14 @@ HORIZON_SECONDS = 30 * 86_400.0
 
 
 class Quantity(NamedTuple):
-    """A resource that may grow: its signal, unit, metric, and whether it rises with load."""
+    """A resource that is checked for slow growth, such as heap memory.
+
+    Attributes:
+        signal: The name of the signal that reports the growth.
+        unit: The unit of the values.
+        family: The Prometheus metric that measures the resource.
+        by_load: Whether growth is normal while the load is increasing.
+    """
 
     signal: str
     unit: str
@@ -51,9 +58,14 @@ LOAD = (Quantity("", "count", metrics.ACTIVE), Quantity("", "1/s", metrics.SENDA
 
 
 class Forecast(NamedTuple):
-    """The growth of a quantity per hour, and the time at which it becomes a problem.
+    """A prediction of when a growing resource will reach its limit.
 
-    At ``due``, the quantity reaches its limit. If ``has_limit`` is false, it has doubled by then.
+    Attributes:
+        quantity: The resource that is growing.
+        per_hour: The growth per hour.
+        due: The time at which usage will reach the limit, or will have doubled if there is no
+            limit.
+        has_limit: Whether the resource has a known limit.
     """
 
     quantity: Quantity
@@ -63,7 +75,11 @@ class Forecast(NamedTuple):
 
 
 def readings(before: Scrape, after: Scrape, seconds: float) -> dict[Quantity, float]:
-    """Return the value of each quantity between two consecutive scrapes of a node."""
+    """Compute a node's resource usage and load from two consecutive scrapes.
+
+    Gauges, such as the heap size, are read from the later scrape. The send rate and the CPU time
+    per send are computed from the difference between the scrapes.
+    """
     found = {
         quantity: exact_sum(point.value for point in after.points(quantity.family))
         for quantity in (*GAUGES, LOAD[0])
@@ -80,7 +96,10 @@ def readings(before: Scrape, after: Scrape, seconds: float) -> dict[Quantity, fl
 
 
 def steady(points: Points) -> float | None:
-    """Return the growth per second; None if it is not steady, or may still be the warm-up."""
+    """Return the growth per second of a time series, or None if it does not grow steadily.
+
+    A series shorter than ten minutes also gives None, because its growth could be warm-up.
+    """
     return (
         SLOW_GROWTH.growth(points)
         if points and points[-1][0] - points[0][0] >= SHORTEST_GROWTH_S
@@ -91,11 +110,17 @@ def steady(points: Points) -> float | None:
 def forecasts(
     history: Mapping[Quantity, Points], room_left: Mapping[Quantity, float | None]
 ) -> dict[str, Forecast]:
-    """Return a forecast for each quantity that grows steadily, by the name of its signal.
+    """Predict when each steadily growing resource will reach its limit.
 
-    ``room_left`` is the result of :func:`room`. If the load also grows, load-dependent quantities
-    are omitted. A quantity is also omitted if it needs more than ``HORIZON_SECONDS`` to reach its
-    limit, or to double if it has no limit.
+    If a resource has no known limit, the forecast says when its usage will double. Forecasts more
+    than 30 days ahead are omitted. Growth is also ignored if an increasing load can explain it.
+
+    Args:
+        history: The time series of each resource.
+        room_left: The remaining capacity of each resource, as returned by :func:`room`.
+
+    Returns:
+        A dictionary that maps signal names to forecasts.
     """
     loaded = any(steady(history[each]) for each in LOAD if each in history)
     found = {}
@@ -112,10 +137,10 @@ def forecasts(
 
 
 def holder(before: Profile | None, after: Profile | None) -> str:
-    """Return the functions that hold most of the memory added between two heap profiles.
+    """Name the functions that are responsible for the memory growth between two heap profiles.
 
-    The names of functions with at least 20 % of the added memory are joined with "and". The result
-    is "" if a profile is missing.
+    A function is named if it accounts for at least 20 % of the growth. The result is a text such as
+    "cache.Put and queue.Push". It is empty if either profile is missing.
     """
     if before is None or after is None:
         return ""
@@ -125,9 +150,14 @@ def holder(before: Profile | None, after: Profile | None) -> str:
 
 
 def room(scrape: Scrape, memory: float | None, disks: object) -> dict[Quantity, float | None]:
-    """Return what is left until each limit is reached, None if unknown.
+    """Return the memory, file descriptors and disk space that a node has left.
 
-    ``memory`` is the free memory in bytes, ``disks`` that field of a row of host.jsonl.
+    Unknown amounts are None.
+
+    Args:
+        scrape: The node's metrics, which include the number of open files and their limit.
+        memory: The free memory in bytes.
+        disks: The "disks" field of a row in host.jsonl.
     """
     most, used = scrape.first(metrics.MOST_FILES), scrape.first(metrics.OPEN_FILES)
     listed = [disk for disk in disks if isinstance(disk, dict)] if isinstance(disks, list) else []

@@ -232,14 +232,21 @@ def _cpus(ctx: Context) -> Found:
 
 
 def gomaxprocs(in_use: float, sys: float) -> int | None:
-    """Return GOMAXPROCS of a Go process, computed from its ``go_memstats_mcache_*_bytes``.
+    """Infer the GOMAXPROCS setting of a Go process from its memory statistics.
 
-    The runtime has one mcache per processor (P), so GOMAXPROCS is ``in_use`` divided by the size of
-    an mcache. That size differs between Go versions and must be inferred.
+    The Go runtime has one allocation cache (mcache) per processor. GOMAXPROCS is therefore the
+    memory used by all mcaches divided by the size of one mcache.
 
-    The runtime allocates mcaches in chunks of 16 KiB, rounded down to whole mcaches
-    (``runtime/mfixalloc.go``). This function looks for a size that explains both ``in_use`` and
-    ``sys``. It returns None unless exactly one size fits.
+    The size depends on the Go version, so this function tries all plausible sizes. A size fits if
+    it explains both arguments, given that Go reserves as many mcaches at a time as fit into 16 KiB
+    (``runtime/mfixalloc.go``).
+
+    Args:
+        in_use: The value of ``go_memstats_mcache_inuse_bytes``.
+        sys: The value of ``go_memstats_mcache_sys_bytes``.
+
+    Returns:
+        The number of processors if exactly one size fits, and otherwise None.
     """
     if not (0 < in_use <= sys < MCACHE_CHUNK * 1024):
         return None
@@ -389,7 +396,7 @@ def _collector(ctx: Context) -> Found:
 
 
 def disk_share(row: Row) -> float | None:
-    """Return the free share of a host's fullest disk, None if it is not recorded."""
+    """Return the fraction of free space on a host's fullest disk, or None if it is unknown."""
     disks = row.data.get("disks")
     sizes = [
         (number(disk.get("free_bytes")), number(disk.get("total_bytes")))

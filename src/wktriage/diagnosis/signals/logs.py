@@ -78,7 +78,11 @@ def _start_failed(ctx: Context, node: str) -> Found:
 
 
 def templates(ctx: Context) -> list[dict[str, Any]]:
-    """Return every WARN and ERROR template by node, with counts and first occurrence."""
+    """Summarize the warnings and errors in the logs of the nodes and the load generator.
+
+    Similar messages from one process are grouped into a row, which records their count and first
+    occurrence. The most frequent messages come first.
+    """
     fields = ("level", "count", "in_window", "first", "file", "line", "excerpt")
     rows = [
         {"node": node, "template": t.key, **{field: getattr(t, field) for field in fields}}

@@ -1,4 +1,4 @@
-"""Reads from a scrape how many messages a node has seen at each step from sender to receiver."""
+"""Reads the metrics that count messages at each step between sender and receiver."""
 
 from __future__ import annotations
 
@@ -12,7 +12,13 @@ from wktriage.diagnosis.signals import metrics
 
 
 class SeriesSum(NamedTuple):
-    """The series of a metric family that are added up; ``suffix`` chooses a histogram's part."""
+    """Selects the Prometheus time series that are added up to get one count.
+
+    Attributes:
+        family: The name of the metric family.
+        labels: The label values that a series must have.
+        suffix: For a histogram, the part to read, such as "_sum" or "_count".
+    """
 
     family: str
     labels: Mapping[str, str] = {}
@@ -58,10 +64,16 @@ FAMILIES = tuple(series.family for series in SERIES.values())
 
 @dataclass(frozen=True)
 class NodeCounts:
-    """A node's ``values`` of :data:`SERIES` at a ``time`` (epoch s), without the unknown ones.
+    """The message counters and gauges of one node at one point in time.
 
-    ``pushed`` has the successfully pushed deliveries by the id of the target node. The additional
-    value ``refused`` counts submitted sends that the gateway's queue did not admit.
+    Attributes:
+        time: The time of the scrape, in epoch seconds.
+        values: Maps the names in :data:`SERIES` to their values. Unknown values are omitted. The
+            extra key "refused" counts the sends that were rejected because the gateway's queue was
+            full.
+        node_id: The node's id, or "" if it is unknown.
+        pushed: Maps the id of each target node to the number of successful deliveries pushed to it.
+        scrape: The scrape that the values were read from.
     """
 
     time: float
@@ -76,7 +88,11 @@ Cut = Mapping[str, NodeCounts]
 
 
 def read_counts(time: float, scrape: Scrape, missing: Container[str] = ()) -> NodeCounts:
-    """Return the counts in a scrape. Those of the ``missing`` families are unknown, not zero."""
+    """Extract the message counters and gauges from a node's scrape.
+
+    ``missing`` lists the metric families that the node does not export. Their values are omitted,
+    so that they are not mistaken for zero.
+    """
     values = {
         name: exact_sum(point.value for point in series.points(scrape))
         for name, series in SERIES.items()
@@ -99,11 +115,11 @@ def restarted(earlier: NodeCounts, later: NodeCounts) -> bool:
 
 
 def total(cut: Cut, name: str) -> float | None:
-    """Return a value summed over the nodes; None if one of them lacks it."""
+    """Return the sum of a counter or gauge over all nodes, or None if any node lacks the value."""
     values = [counts.values[name] for counts in cut.values() if name in counts.values]
     return exact_sum(values) if len(values) == len(cut) else None
 
 
 def time_of(cut: Cut) -> float:
-    """Return the mean time of a cut's scrapes, in epoch seconds."""
+    """Return the mean time at which the nodes were scraped, in epoch seconds."""
     return exact_sum(counts.time for counts in cut.values()) / len(cut)

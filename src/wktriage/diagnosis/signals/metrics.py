@@ -1,4 +1,4 @@
-"""Reads the scrapes of every node before, during and after the window, and computes deltas."""
+"""Reads each node's Prometheus metrics and computes how they changed during the measurement."""
 
 from __future__ import annotations
 
@@ -106,21 +106,28 @@ Where = Callable[[Mapping[str, str]], bool]
 
 
 def is_tick(labels: Mapping[str, str]) -> bool:
-    """Return whether a series of ADMISSIONS counts a reactor's timer, which has low priority."""
+    """Return whether a series of the pool admission metric counts timer ticks.
+
+    The ticks of a channel reactor are recognized by the label ``priority="low"``.
+    """
     return labels.get("priority") == "low"
 
 
 def is_refused_send(labels: Mapping[str, str]) -> bool:
-    """Return whether a series of ADMISSIONS counts sends that found the gateway's queue full.
+    """Return whether a series of the pool admission metric counts rejected sends.
 
-    Current servers answer such a send with reason 30 (ReasonSystemBusy), and older ones close the
-    connection. The send never reaches the handler, so SENDACKS does not count it.
+    The gateway rejects a send when its queue is full. Current servers reply with reason code 30
+    (ReasonSystemBusy), and older servers close the connection. A rejected send never reaches the
+    handler, so it does not appear in the metric for send acknowledgements.
     """
     return labels.get("pool") == "async_send" and labels.get("result") == "full"
 
 
 class Metrics:
-    """The scrapes by node, parsed when needed. Times are epoch seconds."""
+    """Provides access to the Prometheus scrapes of all nodes in a bundle.
+
+    Each scrape is parsed on first use. All timestamps are in epoch seconds.
+    """
 
     def __init__(self, bundle: Bundle) -> None:
         """List the scrapes of a bundle, without parsing them."""
@@ -153,11 +160,11 @@ class Metrics:
 
     @classmethod
     def from_bundle(cls, bundle: Bundle) -> Metrics:
-        """Return the scrapes of a bundle; they are parsed only once."""
+        """Return the bundle's shared ``Metrics`` instance, creating it on first use."""
         return bundle.once("metrics", lambda: cls(bundle))
 
     def file(self, node: str, *, before: bool = False) -> str:
-        """Return the name of a node's scrape file."""
+        """Return the path of a node's final scrape, or its initial scrape if ``before`` is true."""
         return f"metrics/{self.bundle.metrics_key(node)}{'-before' if before else ''}.prom"
 
     def _load(self, rel: str, wanted: Sequence[str]) -> Scrape | None:
@@ -189,7 +196,7 @@ class Metrics:
         return None
 
     def misdirected(self, node: str) -> list[str]:
-        """Return the scrapes in which another node answered at this node's address."""
+        """Return the paths of scrapes that were meant for this node but reached another node."""
         self.series(node)
         self.after(node)
         return sorted(self._misdirected.get(node, []))
@@ -217,19 +224,19 @@ class Metrics:
         return families.missing(wanted, last, text, self.before(node))
 
     def failed_scrapes(self, node: str) -> list[str]:
-        """Return the .err files of the node's scrapes."""
+        """Return the paths of the .err files that record failed attempts to scrape a node."""
         key = self.bundle.metrics_key(node)
         ends = (f"metrics/{key}.prom.err", f"metrics/{key}-before.prom.err")
         failed = [rel for rel in ends if self.bundle.exists(rel)]
         return failed + self._failed.get(key, [])
 
     def ends(self, node: str, family: str) -> tuple[Scrape | None, Scrape] | str:
-        """Return the two scrapes that show how a metric family changed during the window.
+        """Return a node's scrapes from the start and the end of the measurement.
 
-        If a scrape or the family is missing, the result is a text that explains the problem.
+        If the node started during the measurement or was only scraped once, the result is ``(None,
+        after)``. The caller should then assume that the counters started at 0.
 
-        The first scrape is None if the counters must be measured from 0. This happens if the
-        process started during the window, or if each node was only scraped once.
+        If a required scrape or the metric family is missing, an error message is returned instead.
         """
         series = [s for _, s in self.series(node)] if family in SERIES_FAMILIES else []
         after = self.after(node) or (series[-1] if series else None)
@@ -261,7 +268,11 @@ class Metrics:
         return before, after
 
     def seconds(self, node: str) -> float | None:
-        """Return the time in which a node's counters grew, None if it is unknown."""
+        """Return the number of seconds that a node's counter increases cover, or None if unknown.
+
+        This is normally the length of the measurement. If the node was only scraped once, it is the
+        uptime of the process.
+        """
         window, after = self.bundle.window, self.after(node)
         if window is None or not self.bundle.scraped_once:
             return window[1] - window[0] if window else None
@@ -272,13 +283,16 @@ class Metrics:
         return scraped - started if scraped > started else None
 
     def start_times(self, node: str) -> list[float]:
-        """Return the different start times of a node's process, in the order of the scrapes."""
+        """Return the start times of a node's process. Each observed restart adds one entry."""
         scrapes = [self.before(node), *(s for _, s in self.series(node)), self.after(node)]
         times = [t for s in scrapes if s is not None and (t := _start_time(s)) is not None]
         return [t for i, t in enumerate(times) if i == 0 or abs(t - times[i - 1]) > 1]
 
     def histogram(self, node: str, family: str, labels: Labels) -> Histogram | str:
-        """Return a histogram's observations in the window, or why they are unknown."""
+        """Return a histogram of the values that a node observed during the measurement.
+
+        If the metric is missing or damaged, an error message is returned instead.
+        """
         ends = self.ends(node, family)
         if isinstance(ends, str):
             return ends
@@ -295,9 +309,9 @@ class Metrics:
     def increase(
         self, node: str, family: str, where: Where | None = None
     ) -> tuple[float, list[Point]] | str:
-        """Return how much a counter grew in the window, and which of its series grew.
+        """Return a counter's total increase during the measurement, and the series that increased.
 
-        If the growth is unknown, the result is a text that gives the reason.
+        If the metric is missing or damaged, an error message is returned instead.
         """
         ends = self.ends(node, family)
         if isinstance(ends, str):
@@ -306,7 +320,10 @@ class Metrics:
         return f"{ends[1].file}: {family} is damaged" if result is None else result
 
     def idle_rate(self, family: str) -> float | None:
-        """Return a counter's growth per second on all nodes before the load; None if unknown."""
+        """Return the per-second rate of a counter while the cluster was idle before the load.
+
+        The rate is summed over all nodes. The result is None if the rate is zero or unknown.
+        """
         rates = []
         for node in self.bundle.nodes:
             name = rf"metrics/idle/{re.escape(self.bundle.metrics_key(node))}/(\d{{13}})\.prom\.gz"
@@ -321,14 +338,18 @@ class Metrics:
         return sum(rates) or None
 
     def grown(self, node: str, family: str) -> list[tuple[float, Point]]:
-        """Return how much each series of a counter grew in the window, [] if unknown."""
+        """Return ``(increase, series)`` pairs that show how a counter grew during the measurement.
+
+        The list is empty if the metric is missing or damaged.
+        """
         ends = self.ends(node, family)
         return [] if isinstance(ends, str) else prom.grown(*ends, family) or []
 
     def growth_by(self, node: str, family: str, label: str) -> dict[str, float]:
-        """Map each value of ``label`` to the growth of the counter's series with that value.
+        """Return a counter's increase during the measurement, grouped by the values of one label.
 
-        The result is empty if the growth is unknown.
+        For example, the label "result" could give ``{"ok": 980, "error": 20}``. The dictionary is
+        empty if the increase is unknown.
         """
         grown_by: dict[str, float] = defaultdict(float)
         for growth, point in self.grown(node, family):
@@ -336,12 +357,15 @@ class Metrics:
         return dict(grown_by)
 
     def between(self, node: str) -> list[tuple[float, Scrape]]:
-        """Return a node's periodic scrapes with their times, from the window's start on."""
+        """Return a node's periodic scrapes during the measurement as ``(time, scrape)`` pairs."""
         start = self.bundle.window[0] if self.bundle.window and self.before(node) else 0.0
         return [(time, scrape) for time, scrape in self.series(node) if time >= start]
 
     def scrapes(self, node: str, family: str) -> list[Scrape]:
-        """Return every scrape in which a family is known, ordered by time."""
+        """Return a node's scrapes in chronological order.
+
+        Scrapes in which the given metric family is unknown are skipped.
+        """
         middle = [s for _, s in self.between(node)] if family in SERIES_FAMILIES else []
         return [
             s
@@ -350,23 +374,34 @@ class Metrics:
         ]
 
     def levels(self, node: str, family: str) -> list[float]:
-        """Return the sum of a gauge's series for each scrape that contains the gauge."""
+        """Return the values of a gauge over time, with one value per scrape.
+
+        If the gauge has several series, they are added up. Scrapes without the gauge are skipped.
+        """
         series = (scrape.points(family) for scrape in self.scrapes(node, family))
         return [sum(point.value for point in points) for points in series if points]
 
     def steps(self, node: str, family: str) -> list[tuple[float, float, Scrape, Scrape]]:
-        """Return (start, end, scrape, next scrape) for each pair of consecutive scrapes."""
+        """Return the intervals between a node's consecutive periodic scrapes.
+
+        Each interval is a tuple ``(start_time, end_time, start_scrape, end_scrape)``. Scrapes in
+        which the metric family is unknown are skipped.
+        """
         if family in self.missing(node):
             return []
         series = [(t, s) for t, s in self.series(node) if s.known(family)]
         return [(a[0], b[0], a[1], b[1]) for a, b in itertools.pairwise(series)]
 
     def cite(self, scrape: Scrape, point: Point) -> Citation:
-        """Return a citation that names the scrape's file, one time series in it, and its value."""
+        """Return a citation that points to one metric value in a scrape file."""
         return self.bundle.cite(scrape.file, series=point.series, value=point.value)
 
     def cite_counter(self, node: str, family: str, points: Sequence[Point]) -> list[Citation]:
-        """Cite the later and earlier values of counters that grew."""
+        """Return citations of a counter's values at the end and the start of the measurement.
+
+        Only the first two series in ``points`` are cited. If ``points`` is empty, the first series
+        of the metric family is cited.
+        """
         ends = self.ends(node, family)
         if isinstance(ends, str):
             return []

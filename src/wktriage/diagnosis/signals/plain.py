@@ -1,4 +1,4 @@
-"""Computes the signals that are fully described in the catalogue."""
+"""Computes the simple signals that are declared in catalogue.yml and need no custom code."""
 
 from __future__ import annotations
 
@@ -46,9 +46,15 @@ def _histogram(source: MetricSource, ctx: Context, node: str = "") -> Found:
 
 
 def figure(value: str, observed: Histogram, waited: Histogram) -> float | None:
-    """Return mean, p99 or share of slow observations, of wait and work together.
+    """Compute a latency statistic that covers both queueing time and processing time.
 
-    Means are added. For p99 and share, the larger one is a lower bound.
+    Means can be added exactly. The other statistics cannot be added, so the larger of the two
+    values is returned as a lower bound.
+
+    Args:
+        value: The statistic to compute: "mean", "p99" or "slow" (the share above 250 ms).
+        observed: The histogram of processing times.
+        waited: The histogram of queueing times.
     """
     if value == "mean":
         return None if observed.mean is None else observed.mean + (waited.mean or 0.0)

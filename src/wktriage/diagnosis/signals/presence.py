@@ -1,8 +1,11 @@
-"""Finds connected users without a presence route, who get no deliveries.
+"""Detects users who are connected but receive no messages because their presence route is missing.
 
-The leader of a slot keeps the routes of that slot's users in memory. A new leader starts without
-routes, and each route is restored by its client's next heartbeat. Newer servers rebuild a missing
-route when a message needs it. On those servers, only the delivery counts can show a loss.
+A presence route records which node a user is connected to. Each slot leader keeps the routes of its
+users in memory, so the routes are lost when the leader changes. A route is restored when the client
+sends its next heartbeat.
+
+Newer servers rebuild a missing route as soon as a message needs it. On those servers, a missing
+route does not imply that messages were lost.
 """
 
 from __future__ import annotations
@@ -64,7 +67,15 @@ class Outage(NamedTuple):
 
 
 class LeaderMove(NamedTuple):
-    """An election in a slot, with the ids of both leaders, and the row that first shows it."""
+    """A leader election in one slot.
+
+    Attributes:
+        slot: The id of the slot.
+        old: The node id of the previous leader.
+        new: The node id of the elected leader.
+        time: The time at which the result was first observed, in epoch seconds.
+        line: The line number of that observation in cluster.jsonl.
+    """
 
     slot: int
     old: int
@@ -84,7 +95,10 @@ class _View(msgspec.Struct):
 
 
 def is_rebuilt_on_demand(cuts: Sequence[Cut], capabilities: Container[str] = ()) -> bool:
-    """Return whether all nodes rebuild missing routes, by their ``capabilities`` or metrics."""
+    """Return whether all nodes can rebuild a missing presence route when a message needs it.
+
+    The feature is detected from the server's list of capabilities or from its metrics.
+    """
 
     def rebuilds(counts: NodeCounts) -> bool:
         families = counts.scrape.families if counts.scrape else ()
@@ -94,7 +108,7 @@ def is_rebuilt_on_demand(cuts: Sequence[Cut], capabilities: Container[str] = ())
 
 
 def lacks_routes(cut: Cut) -> bool:
-    """Return whether a reading has clearly fewer routes than connections, for whatever reason."""
+    """Return whether more than 1 % of the client connections have no presence route."""
     routes, connections = total(cut, "routes"), total(cut, "connections") or 0.0
     return routes is not None and connections - routes > STRAY_SHARE * connections
 
@@ -128,11 +142,13 @@ def _users_without_route(cuts: Sequence[Cut]) -> dict[int, float]:
 
 
 def find_outage(cuts: Sequence[Cut], capabilities: Container[str] = ()) -> Outage | None:
-    """Return the worst period in which the nodes had fewer routes than connections, if any.
+    """Return the worst period in which connected users had no presence route, or None.
 
-    At least two readings are needed to distinguish missing routes from users who have just
-    connected. Servers that rebuild routes on demand have no such outage. ``capabilities`` comes
-    from the bundle's topology.
+    ``cuts`` contains the readings of the nodes' metrics. At least two readings are needed to rule
+    out users who have only just connected.
+
+    The result is always None for servers that rebuild routes on demand, because a missing route
+    does no harm there.
     """
     if is_rebuilt_on_demand(cuts, capabilities):
         return None
@@ -166,7 +182,10 @@ def find_outage(cuts: Sequence[Cut], capabilities: Container[str] = ()) -> Outag
 
 
 def moves_behind(bundle: Bundle, outage: Outage) -> list[LeaderMove]:
-    """Return the leader elections that may have caused an outage of routes, the earliest first."""
+    """Return the leader elections that could explain why presence routes went missing.
+
+    The list contains the elections shortly before and during the outage, in chronological order.
+    """
     latest: dict[int, _Slot] = {}
     moves = []
     for row in jsonl.rows(bundle, CLUSTER_VIEWS, whole=False):

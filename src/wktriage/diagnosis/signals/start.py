@@ -1,4 +1,7 @@
-"""Signals about a process that keeps exiting at startup: its exit message and related setting."""
+"""Computes signals that explain why a process keeps crashing at startup.
+
+The signals report the last error message of the process and the setting that the message refers to.
+"""
 
 from __future__ import annotations
 

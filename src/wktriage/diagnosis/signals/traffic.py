@@ -1,4 +1,4 @@
-"""Signals about the simulator: offered and sent messages, failures, its limits, and its users."""
+"""Computes signals from the load generator's status, such as send rates and error counts."""
 
 from __future__ import annotations
 
@@ -44,10 +44,13 @@ ERRORS = ("send_errors", "recv_errors")
 
 @dataclass(frozen=True)
 class CounterStep:
-    """The change of the counters between two publications.
+    """The interval between two updates of the load generator's counters.
 
-    ``before`` has the sample that precedes each publication. It is None if either sample is
-    missing, or if the step does not start and end with a publication.
+    Attributes:
+        first: The status sample at the start of the interval.
+        last: The status sample at the end of the interval.
+        before: The samples taken just before ``first`` and just before ``last``. They narrow down
+            when the updates happened. The value is None if either update was not observed directly.
     """
 
     first: Sample
@@ -56,12 +59,12 @@ class CounterStep:
 
     @property
     def seconds(self) -> float:
-        """The number of seconds between the two publications of the counters.
+        """The number of seconds between the two counter updates.
 
-        The simulator publishes its counters every 10 s, but wktriage only notices a publication
-        when it takes the next sample. The measured time can therefore be wrong by a second, which
-        would change the rate by 10 %. To remove this error, the time is rounded to a multiple of 10
-        s if the rounded value is consistent with the times of the samples.
+        The load generator updates its counters every 10 seconds, but wktriage only sees an update
+        at its next poll. A delay of one second would distort the rate by 10 %. The duration is
+        therefore rounded to a multiple of 10 seconds whenever the polling delay can explain the
+        difference.
         """
         seen = self.last.time - self.first.time
         whole = PUBLISHED_S * round(seen / PUBLISHED_S)
@@ -73,30 +76,33 @@ class CounterStep:
 
     @property
     def sent(self) -> float:
-        """Messages sent."""
+        """The number of messages that were sent during the interval."""
         return self.last.sent - self.first.sent
 
     @property
     def send_errors(self) -> float:
-        """Failed sends."""
+        """The number of sends that failed during the interval."""
         return self.last.send_errors - self.first.send_errors
 
     @property
     def recv_errors(self) -> float:
-        """Failed receives."""
+        """The number of receive errors during the interval."""
         return self.last.recv_errors - self.first.recv_errors
 
     @property
     def failed(self) -> float:
-        """Failures of both kinds."""
+        """The total number of send errors and receive errors during the interval."""
         return self.send_errors + self.recv_errors
 
 
 def steps(samples: Sequence[Sample], window: tuple[float, float] | None) -> list[CounterStep]:
-    """Return the counter steps whose middle is in the window.
+    """Split the load generator's status samples into intervals between counter updates.
 
-    A step lasts from one publication of the counters to the next (ten seconds). A final period with
-    stalled counters also counts as a step. No step includes a restart of the simulator.
+    An interval normally lasts ten seconds, and never spans a restart of the load generator. If the
+    counters stop changing for the last 15 seconds or more, that time forms a final interval.
+
+    Only intervals in the measurement window are returned. Up to half of the first interval can lie
+    before the window, and the last interval can end up to one second after it.
     """
     if window is None:
         return []

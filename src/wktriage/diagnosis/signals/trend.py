@@ -24,11 +24,15 @@ Points = Sequence[tuple[float, float]]
 
 
 class Trend(NamedTuple):
-    """What counts as steady growth: the minimums of all ``parts`` of a series must rise.
+    """A test for steady growth in a time series.
 
-    Minimums are not affected by garbage collections, compactions or bursts. Each increase between
-    two parts must be at least ``every_step`` times the mean increase. The last increase must be at
-    least ``last_step`` times the mean.
+    The series is split into equal parts, and the minimum must rise from each part to the next.
+    Using minimums filters out temporary peaks, such as garbage that has not been collected yet.
+
+    Attributes:
+        parts: The number of parts.
+        every_step: The smallest allowed rise between two parts, as a fraction of the mean rise.
+        last_step: The smallest allowed final rise, as a fraction of the mean rise.
     """
 
     parts: int
@@ -36,11 +40,11 @@ class Trend(NamedTuple):
     last_step: float = 0.0
 
     def growth(self, points: Points) -> float | None:
-        """Return the growth per second of evenly spaced points, or None if it is not steady.
+        """Return the growth per second of a time series, or None if it does not grow steadily.
 
-        All parts have the same number of points, because a smaller part tends to have a higher
-        minimum.
+        The points must be evenly spaced in time.
         """
+        # All parts have the same size, because a smaller part tends to have a higher minimum.
         if not (size := len(points) // self.parts):
             return None
         starts = [round(n * (len(points) - size) / (self.parts - 1)) for n in range(self.parts)]

@@ -1,4 +1,8 @@
-"""Signals from the history of the verifying client: anomalies, and the recovery from a fault."""
+"""Computes signals from the messages that the verifying client sent and received.
+
+The signals count anomalies, such as lost messages, and measure how quickly the cluster recovered
+from an injected fault.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,7 @@ _NEED_READS = ("lost_messages", "messages_stored_twice", "divergent_messages", "
 
 
 def has_history(signal_set: SignalSet) -> bool:
-    """Return whether a run has a usable history of the verifying client."""
+    """Return whether the verifying client recorded a usable message history during the run."""
     return any(signal_set.value(name) is not None for name in ANOMALIES)
 
 

@@ -1,4 +1,8 @@
-"""Signals about the window, simulator restarts, existing data, and the start of a problem."""
+"""Computes signals that describe the conditions of a measurement.
+
+Examples are the length of the measurement, restarts of the load generator, data left by earlier
+runs, and the time at which the first problem appeared.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Shows a case as case.html and case.md, and as a link in the reports of its runs.
+"""Writes the reports of a case (case.html and case.md), and links run reports to the case.
 
 The results of an experiment stay hidden until all its runs have finished.
 """
@@ -52,7 +52,7 @@ TONES = dict.fromkeys(GOOD, "supported") | dict.fromkeys(BAD, "bad")
 
 
 def write(case: Case) -> Path:
-    """Write case.html and case.md into the case; return the path of the page."""
+    """Write case.html and case.md to the case's directory, and return the path of case.html."""
     style, style_hash = rendering.assets("report.css", "case.css")
     answer = _answer(case)
     shown = {
@@ -138,18 +138,24 @@ class EffectAxis:
 
     @classmethod
     def covering(cls, values: Sequence[float]) -> EffectAxis:
-        """Return a scale that covers all values; it is never empty."""
+        """Create an axis that spans from the smallest to the largest of ``values``.
+
+        If all values are equal, the axis is widened so that its length is not zero.
+        """
         low, high = min(values), max(values)
         room = 0.0 if low < high else abs(low) * 0.1 or 1.0
         return cls(low - room, high + room)
 
     def at(self, value: float) -> float:
-        """Return the position of a value in percent."""
+        """Return the position of a value as a percentage of the plot's width."""
         share = (value - self.low) / (self.high - self.low)
         return round(MARGIN_PERCENT + share * (100 - 2 * MARGIN_PERCENT), 2)
 
     def ticks(self, most: int = 5) -> list[float]:
-        """Return round numbers as ticks, 1, 2 or 5 times a power of ten apart."""
+        """Return evenly spaced round numbers to label the axis, such as ``[0, 20, 40, 60]``.
+
+        ``most`` is the maximum number of intervals between the labels.
+        """
         least = (self.high - self.low) / most
         power = 10.0 ** math.floor(math.log10(least))
         step = next(power * n for n in (1, 2, 5, 10) if power * n >= least)
@@ -251,10 +257,12 @@ def _href(case: Case, bundle: BundleRef) -> str | None:
 
 
 def links(bundle: Path, runs_dir: Path, cases_dir: Path | None = None) -> list[CaseLink]:
-    """Return the cases that use a bundle, newest first; none if it isn't in ``runs_dir``.
+    """Return links to the cases that use a bundle. The newest case comes first.
 
-    ``cases_dir`` defaults to ``cases`` next to ``runs_dir``. Unreadable cases are left out, and so
-    are those whose page somebody else wrote.
+    The cases are read from ``cases_dir``, which defaults to the ``cases`` directory next to
+    ``runs_dir``. A case is skipped if it is unreadable or if its HTML report was created elsewhere.
+
+    A bundle outside ``runs_dir`` is not one of the user's own runs, so it gets no links.
     """
     if not verdict_files.is_ours(bundle, runs_dir):
         return []
@@ -268,9 +276,11 @@ def links(bundle: Path, runs_dir: Path, cases_dir: Path | None = None) -> list[C
 
 
 def link(case: Case, bundle: Path, runs_dir: Path) -> None:
-    """Rewrite the reports of a bundle in ``runs_dir`` with a link to its case.
+    """Regenerate the reports of a run so that they link to the cases that use the run.
 
-    Reports with a verdict of another version stay as they are.
+    The function does nothing if the run is outside ``runs_dir`` or has no HTML report. It also does
+    nothing if the stored verdict is outdated, because the new reports would then disagree with
+    verdict.json.
     """
     if not verdict_files.is_ours(bundle, runs_dir) or not (bundle / "report.html").is_file():
         return

@@ -72,7 +72,10 @@ def status(case: Case) -> str:
 
 
 def experiment_status(case: Case, number: int) -> str:
-    """Return the outcome of an experiment, counted from 1, or its progress."""
+    """Return the status of an experiment, such as "supported" or "3 of 8 runs done".
+
+    The experiments in a case are numbered from 1.
+    """
     experiment = case.experiments[number - 1]
     if experiment.stopped is not None:
         return "stopped early"
@@ -83,7 +86,10 @@ def experiment_status(case: Case, number: int) -> str:
 
 
 def experiment_lines(case: Case, number: int, answer: Answer | None = None) -> list[Row]:
-    """Return an experiment as terminal rows; ``answer`` says why it has no outcome."""
+    """Describe an experiment's plan and result as (label, text) rows for the terminal.
+
+    If the experiment is unfinished, the optional ``answer`` supplies the reason and the next step.
+    """
     experiment = case.experiments[number - 1]
     registration = experiment.registration
     evaluation, name = experiment.final_evaluation, experiment_status(case, number)
@@ -112,7 +118,11 @@ def experiment_lines(case: Case, number: int, answer: Answer | None = None) -> l
 
 
 def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
-    """Return the terminal output of a search: result, figures, attempts and next step."""
+    """Summarize a case as (label, text) rows for the terminal.
+
+    The rows show the result, the key measurements, the tests that were run and the next step.
+    ``answer`` defaults to the answer that is stored in the case.
+    """
     document, answer = case.document, answer or case.document.answer
     lines: list[Row] = [(None, _headed(case, status(case), document.question))]
     if answer is not None:
@@ -141,7 +151,10 @@ def answer_lines(case: Case, answer: Answer | None = None) -> list[Row]:
 
 
 def steps(document: CaseFile) -> list[tuple[str, str, Run]]:
-    """Return title, result and run for each single run of a case that is part of no comparison."""
+    """Return a (title, result, run) tuple for each plain scenario run in a case.
+
+    Runs that belong to an experiment or to a comparison of commits are omitted.
+    """
     return [
         (
             trial.title,
@@ -154,7 +167,7 @@ def steps(document: CaseFile) -> list[tuple[str, str, Run]]:
 
 
 def state(outcome: str) -> str:
-    """Return the word that heads an answer with this outcome."""
+    """Convert an outcome code to a heading. For example, "budget" becomes "OUT OF TIME"."""
     return STATES.get(outcome, outcome).replace("_", " ").upper()
 
 
@@ -164,7 +177,11 @@ def _headed(case: Case, outcome: str, text: str) -> str:
 
 
 def next_steps(answer: Answer) -> tuple[str, ...]:
-    """Return what to do after an answer; nothing if all is well."""
+    """Return the steps to recommend to the user after a search has finished.
+
+    If the answer lists no steps, the default advice for its outcome is used. The result is empty if
+    the outcome has no default advice.
+    """
     return answer.next or ((THEN[answer.outcome],) if answer.outcome in THEN else ())
 
 

@@ -1,4 +1,4 @@
-"""Writes what changed between two sides into their case: for a pull request, and as JSON."""
+"""Saves the result of comparing two builds as a pull request comment and as a JSON file."""
 
 from __future__ import annotations
 
@@ -23,9 +23,15 @@ def write(
     rows: Sequence[SignalChange],
     last_pair: tuple[Bundle, Bundle, Verdict] | None,
 ) -> None:
-    """Write the comment and its JSON. Raises UsageError or InfraError when writing fails.
+    """Write the result of a comparison to the case's evidence directory.
 
-    ``last_pair`` is base, head and the head's verdict, for the flame graphs of their difference.
+    The function writes comparison.json and a pull request comment, comment.md.
+
+    ``last_pair`` is an optional tuple of (base bundle, head bundle, head verdict). If the head
+    bundle contains profiles, the function also writes difference.html, which compares the two runs
+    in flame graphs.
+
+    Raises UsageError or InfraError if a file cannot be written.
     """
     case.evidence(PAGE).unlink(missing_ok=True)
     if last_pair is not None:

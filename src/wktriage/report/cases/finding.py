@@ -1,7 +1,7 @@
-"""Adds the finding of a case to WuKongIM's own list of findings, newest first.
+"""Records the result of a case in WuKongIM's findings file, WKSIM_STRESS_FINDINGS.md.
 
-The list is Markdown: a title, then a ``## YYYY-MM-DD ...`` section for each finding. The id of the
-case in it keeps a finding from being added twice.
+The file has one ``## YYYY-MM-DD ...`` section per finding, and new sections go at the top. Each
+section contains the id of its case, which prevents the same case from being added twice.
 """
 
 from __future__ import annotations
@@ -19,10 +19,16 @@ TITLE = "# WKSIM Stress Findings"
 
 
 def record(case: Case, checkout: Path, *, dry: bool = False) -> tuple[str, str]:
-    """Add the finding of a case to a checkout's list; return the list before and after.
+    """Add a section about a case to the findings file in a WuKongIM checkout.
 
-    A finding that is there already stays as it is, also if somebody edited it. ``dry`` writes
-    nothing. Raises UsageError when the case has no outcome, or the list cannot be written.
+    If the file already has a section about this case, the file is not changed. If ``dry`` is true,
+    nothing is written.
+
+    Returns:
+        The old text and the new text of the file.
+
+    Raises:
+        UsageError: The case has no outcome yet, or the file cannot be read or written.
     """
     path, section = checkout / PATH, section_of(case)
     if not path.parent.is_dir():
@@ -45,7 +51,10 @@ def record(case: Case, checkout: Path, *, dry: bool = False) -> tuple[str, str]:
 
 
 def section_of(case: Case) -> str:
-    """Return the section about a case. Raises UsageError when it has no outcome."""
+    """Render the Markdown section that describes a case in WuKongIM's findings file.
+
+    Raises UsageError if the case has no outcome yet.
+    """
     test = case.document.call_site or case.document.growth_test
     if not (test and test.outcome) and not any(
         experiment.final_evaluation for experiment in case.experiments

@@ -1,4 +1,7 @@
-"""The log-log plots of a case, and the source lines of what grows."""
+"""Builds the section of a case report that shows how costs grow with the size of the workload.
+
+The section contains log-log plots and the source code of the affected functions.
+"""
 
 from __future__ import annotations
 
@@ -29,14 +32,20 @@ WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM = 460, 260, 52, 24, 12, 36
 
 
 def keep_source(case: Case, bundle: Bundle, fit: Fit, checkout: Path) -> None:
-    """Keep the lines around the findings, at the revision that ran in ``bundle``."""
+    """Save the source code around the top growth findings in the case's evidence directory.
+
+    The code is read from ``checkout``, using the git revision that ``bundle`` recorded.
+    """
     sites = [source.WantedLine(c.function, c.file, c.line) for c in fit.findings[:FINDINGS_DRAWN]]
     case.write_evidence(SOURCE, msgspec.json.encode(source.look_up(bundle, sites, checkout)))
 
 
 @dataclass(frozen=True)
 class LogAxis:
-    """A logarithmic axis, from the value ``low`` at position ``start`` to ``high`` at ``end``."""
+    """A logarithmic axis that maps data values to SVG coordinates.
+
+    The data values range from ``low`` to ``high``. The coordinates range from ``start`` to ``end``.
+    """
 
     low: float
     high: float
@@ -50,13 +59,13 @@ class LogAxis:
         return cls(min(positive) / 1.3, max(positive) * 1.3, start, end)
 
     def at(self, value: float) -> float:
-        """Return the position of a positive value."""
+        """Convert a positive data value to an SVG coordinate."""
         share = math.log(value / self.low) / math.log(self.high / self.low)
         return round(self.start + share * (self.end - self.start), 1)
 
     @property
     def ticks(self) -> list[tuple[float, str]]:
-        """Positions and labels of at most seven round values."""
+        """Up to seven tick marks for the axis, as (coordinate, label) pairs."""
         powers = range(math.floor(math.log10(self.low)), math.ceil(math.log10(self.high)))
         steps = (1, 2, 5) if self.high < 100 * self.low else (1,)
         values = [step * 10.0**power for power in powers for step in steps]
@@ -65,7 +74,7 @@ class LogAxis:
 
 
 def short(value: float) -> str:
-    """Format a number for a tick or a table: 2.5k, 40M."""
+    """Abbreviate a large number. For example, 2500 becomes "2.5k"."""
     units = ((1e12, "T"), (1e9, "G"), (1e6, "M"), (1e3, "k"))
     size, letter = next((unit for unit in units if value >= unit[0]), (1, ""))
     return f"{value / size:g}{letter}"
@@ -125,7 +134,10 @@ def _lines(
 
 
 def variables(case: Case) -> dict[str, Any] | None:
-    """Return the template variables of what grows; None if the case has no fit."""
+    """Return the template variables for the report section that shows how costs grow.
+
+    Returns None if the case contains no result from ``wktriage scale``.
+    """
     growth = case.document.growth
     if growth is None:
         return None

@@ -1,4 +1,4 @@
-"""Copies the cited lines of evidence into the report, so that it is self-contained."""
+"""Copies cited lines of evidence into the HTML report, so readers do not need the bundle."""
 
 from __future__ import annotations
 
@@ -23,7 +23,11 @@ CONTEXT, STACK_LINES = 1, 16
 
 @dataclass
 class Passage:
-    """A cited location. ``fact`` is the value read there, ``lines`` are safe to show, by number."""
+    """A part of an evidence file that the report quotes.
+
+    ``fact`` states the cited value, such as ``send_errors = 3``. ``lines`` maps line numbers to the
+    quoted text, which is already sanitized for display.
+    """
 
     id: str
     file: str
@@ -35,7 +39,7 @@ class Passage:
 
     @property
     def location(self) -> str:
-        """File and line, for a link."""
+        """The text of a link to this passage, such as ``status.jsonl:42``."""
         return clean(self.file, 80) + (f":{self.line}" if self.line else "")
 
 
@@ -47,7 +51,11 @@ class CitedLines:
         self._passages: dict[tuple[object, ...], Passage] = {}
 
     def add(self, citations: Sequence[Cited]) -> list[Passage]:
-        """Return the passages to link to for a claim: the first few, in different locations."""
+        """Register the citations of one statement in the report, and return their passages.
+
+        Citations of the same file and line produce a single passage. At most ``PER_CLAIM`` passages
+        are returned.
+        """
         by_location: dict[tuple[str, int | None], Cited] = {}
         for cited in citations:
             by_location.setdefault((cited["file"], cited["line"]), cited)
@@ -63,7 +71,10 @@ class CitedLines:
         return linked
 
     def read(self) -> list[Passage]:
-        """Return all passages. One has no lines if it is a whole file, or could not be read."""
+        """Load the quoted text from the bundle, and return all registered passages.
+
+        A passage has no text if it cites a whole file or if the file cannot be read.
+        """
         by_file: dict[str, list[Passage]] = {}
         for passage in self._passages.values():
             if passage.line:

@@ -1,4 +1,4 @@
-"""The report's tables of evidence: causes, logs, collectors and files."""
+"""Builds the HTML report's tables of causes, log messages, collectors and files."""
 
 from __future__ import annotations
 
@@ -43,7 +43,11 @@ def _cited(bundle: Bundle, template: Mapping[str, Any]) -> Cited:
 
 
 def causes(verdict: Verdict) -> list[dict[str, Any]]:
-    """Return the causes for the table: first the verdict's cause, then others that hold."""
+    """Return the rows of the report's table of possible causes.
+
+    The cause that decided the verdict comes first, followed by other causes that match the
+    evidence. Next come the causes that could not be checked. Ruled-out causes come last.
+    """
     order = ("cause", "holds", "unknown", "no")
     rows = sorted(verdict["causes"], key=lambda row: order.index(row["result"]))
     return [{**row, **_values(row)} for row in rows]
@@ -72,13 +76,16 @@ def _values(cause: CheckedCause) -> dict[str, Any]:
 
 
 def uncollected(bundle: Bundle) -> dict[str, str | None]:
-    """Return the files that could not be collected, each with the reason."""
+    """Return ``{file name: error message}`` for the files that could not be collected."""
     names = [file.removesuffix(".err") for file in bundle.files if file.endswith(".err")]
     return {name: bundle.error(name) for name in names[:FILES_SHOWN]}
 
 
 def collectors(bundle: Bundle) -> list[dict[str, str]]:
-    """Return the status, duration and size of each collector, from the manifest."""
+    """Return a table row for each evidence collector that the bundle's manifest lists.
+
+    A row contains the collector's name, host, status, error, duration and output size.
+    """
     texts = ("name", "host", "status", "error")
     return [
         {name: clean(entry.get(name) or "", 160) for name in texts}
@@ -89,7 +96,10 @@ def collectors(bundle: Bundle) -> list[dict[str, str]]:
 
 
 def flat(document: Mapping[str, Any], prefix: str = "") -> list[tuple[str, str]]:
-    """Return a nested document as (dotted name, text) rows."""
+    """Flatten a nested dictionary into a list of (name, text) pairs.
+
+    For example, ``{"load": {"users": 10}}`` becomes ``[("load.users", "10")]``.
+    """
     rows: list[tuple[str, str]] = []
     for key, value in sorted(document.items()):
         name = f"{prefix}{clean(key, 60)}"

@@ -1,4 +1,8 @@
-"""The report's profiles: flame graphs, their largest functions, and goroutines by their line."""
+"""Builds the profile section of the HTML report.
+
+The section contains flame graphs, tables of the most expensive functions, and goroutines grouped by
+source line.
+"""
 
 from __future__ import annotations
 
@@ -62,9 +66,14 @@ Namer = Callable[[str], str]
 
 @dataclass(frozen=True)
 class Measured:
-    """One kind of profile of a run, where ``nodes`` is the number of profiled nodes.
+    """The profile data for one flame graph, such as the CPU samples of a run.
 
-    ``factor`` converts its values to the graph's unit per message (the heap: in all), if known.
+    Attributes:
+        stacks: The sampled call stacks from all nodes.
+        nodes: The number of nodes that were profiled.
+        factor: The multiplier that converts a sample value to a cost per message, or None if it is
+            unknown. The live heap is shown as a total, so its factor is 1.
+        since_start: Whether the profile covers the whole lifetime of the process.
     """
 
     stacks: Sequence[Stack]
@@ -74,12 +83,15 @@ class Measured:
 
     @cached_property
     def total(self) -> float:
-        """The sum of the values, not converted."""
+        """The sum of the raw sample values of all stacks."""
         return sum(stack.value for stack in self.stacks)
 
 
 def read(bundle: Bundle, verdict: Verdict, reference: Bundle | None) -> dict[str, Any]:
-    """Return the template variables of the profiles, compared with a ``reference`` if given."""
+    """Return the template variables for the profile section of the HTML report.
+
+    If ``reference`` is given, the flame graphs compare the run with that reference run.
+    """
 
     @cache
     def name(text: str) -> str:
@@ -104,7 +116,7 @@ def read(bundle: Bundle, verdict: Verdict, reference: Bundle | None) -> dict[str
 
 
 def _measure(bundle: Bundle) -> dict[GraphKind, Measured]:
-    """Return the kinds of profiles that a run has stacks of."""
+    """Return the data for each flame graph. Graphs without any stacks are omitted."""
     rate = evidence.Evidence(bundle, signals.compute(bundle)).rate
     blocked = waiting.busy_stacks(p for p in evidence.call_sites(bundle) if p.activity != "running")
     sampled = sum(bool(of.samples) for of in profiles.read(bundle).values())
@@ -122,9 +134,13 @@ def _measure(bundle: Bundle) -> dict[GraphKind, Measured]:
 def graph(
     kind: GraphKind, run: Measured, reference: Measured | None, name: Namer
 ) -> dict[str, Any]:
-    """Return a flame graph with its table; ``name`` makes a text from evidence safe to show.
+    """Return the data for one flame graph and for its table of the most expensive functions.
 
-    Values are shares unless both runs have amounts, and from equally many nodes.
+    The graph normally shows absolute values, such as CPU time per message. It shows percentages
+    instead if the absolute values are unknown, or if the two runs profiled different numbers of
+    nodes.
+
+    ``name`` is a callback that sanitizes function names and file names for display.
     """
     title, unit = GRAPHS[kind]
     runs = [run, reference] if reference else [run]

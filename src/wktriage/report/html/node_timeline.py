@@ -34,7 +34,10 @@ SLOTS = 300
 
 @dataclass(frozen=True)
 class Stretch:
-    """A period (epoch s) in which a node had one state."""
+    """A period during which a node stayed in one state, such as "up" or "paused".
+
+    ``start`` and ``end`` are Unix timestamps. ``text`` describes the state to the user.
+    """
 
     start: float
     end: float
@@ -43,10 +46,12 @@ class Stretch:
 
 
 def read(bundle: Bundle, start: float, end: float) -> dict[str, list[Stretch]]:
-    """Return the states of every node between ``start`` and ``end`` (epoch s).
+    """Return a dictionary that maps each node name to a timeline of the node's states.
 
-    They come from container states, events and health checks. Plain bundles have no health checks,
-    so a node's CPU use shows whether it worked.
+    The timelines run from ``start`` to ``end``, which are Unix timestamps.
+
+    The states are derived from container status, container events and health checks. If a node has
+    no recorded health checks, its CPU usage is used to decide whether it was working.
     """
     used, probes = usage.read(bundle, bundle.nodes), health.read(bundle)
     samples = {node: used[node].samples if node in used else [] for node in bundle.nodes}
@@ -60,7 +65,10 @@ def read(bundle: Bundle, start: float, end: float) -> dict[str, list[Stretch]]:
 
 
 def ended(bundle: Bundle, nodes: Sequence[str]) -> list[dict[str, Any]]:
-    """Return the first nodes that were dead at the end, with exit code and last lines."""
+    """Return the name, exit code and last log lines of each node that was dead when the run ended.
+
+    To keep the report short, only the first ``DEAD_NODES_SHOWN`` names in ``nodes`` are checked.
+    """
     used, found = usage.read(bundle, bundle.nodes), []
     for node in nodes[:DEAD_NODES_SHOWN]:
         last = used[node].samples[-1] if node in used else None

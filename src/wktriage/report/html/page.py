@@ -35,7 +35,10 @@ _FAILED = Markup(
 
 
 class PartFailed(RuntimeWarning):
-    """A part of a page could not be made. Tests and tools turn this warning into an error."""
+    """A warning that a section of the HTML report could not be rendered.
+
+    Tests and development tools treat this warning as an error.
+    """
 
 
 class _Parts:
@@ -45,7 +48,10 @@ class _Parts:
         self._unread: list[str] = []
 
     def variables(self, read: Callable[[], dict[str, Any]]) -> dict[str, Any]:
-        """Return the template variables from ``read``; if it raises, note that and return none."""
+        """Call ``read`` and return the template variables that it produces.
+
+        If the call raises an exception, the error is recorded and the result is empty.
+        """
         try:
             return read()
         except Exception as error:  # noqa: BLE001 (shown on the page)
@@ -53,7 +59,10 @@ class _Parts:
             return {}
 
     def render(self, anchor: str, title: str, caller: Callable[[], str]) -> str:
-        """Return the body of a ``call`` block of the template, or a notice that it failed."""
+        """Render one section of the report, or an error notice if rendering fails.
+
+        The template invokes this method in a Jinja ``call`` block, which supplies ``caller``.
+        """
         try:
             return caller()
         except Exception as error:  # noqa: BLE001 (shown on the page)
@@ -63,7 +72,10 @@ class _Parts:
 
 
 def _reported(error: Exception) -> str:
-    """Warn of an error, and return its type and place. Its message may quote a secret."""
+    """Issue a warning about an exception, and return the exception's type and source location.
+
+    The exception's message is omitted because it might contain a secret.
+    """
     frame = traceback.extract_tb(error.__traceback__)[-1]
     where = f"{type(error).__name__} in {Path(frame.filename).name}:{frame.lineno}"
     warnings.warn(f"a part of the page failed, which is a bug: {where}", PartFailed, stacklevel=1)
@@ -77,10 +89,13 @@ def render(
     source: SourceCode = NO_SOURCE,
     reference: Bundle | None = None,
 ) -> str:
-    """Return report.html for a bundle and its verdict. Deterministic; needs no network.
+    """Render the HTML report of a run and return it as a string.
 
-    ``cases`` are :class:`wktriage.report.CaseLink`. Profiles are compared with ``reference``.
-    A part that fails says so on the page, and warns with :class:`PartFailed`.
+    ``cases`` is a list of :class:`wktriage.report.CaseLink` objects, which the report shows as
+    links. If ``reference`` is given, the report compares the profiles of the two runs.
+
+    If a section cannot be rendered, the report shows an error notice in its place, and a
+    :class:`PartFailed` warning is issued. Rendering is deterministic and needs no network.
     """
     parts = _Parts()
     script, script_hash = rendering.assets(*SCRIPTS)

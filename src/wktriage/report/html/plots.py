@@ -1,4 +1,7 @@
-"""The data of the report's plots, which share one time axis, and the moments marked on it."""
+"""Prepares the data for the time-series plots in the HTML report.
+
+All plots share one time axis, which marks events such as the start of the problem.
+"""
 
 from __future__ import annotations
 
@@ -62,7 +65,11 @@ Line = Sequence[tuple[float, float | None]]
 
 @dataclass(frozen=True)
 class Axis:
-    """The common time axis (epoch s). ``zero`` is the start of the window."""
+    """The time axis that all plots in a report share.
+
+    All fields are Unix timestamps. ``zero`` is the time that the axis labels as 0 s, which is
+    normally the start of the measurement window.
+    """
 
     start: float
     end: float
@@ -70,25 +77,29 @@ class Axis:
 
     @classmethod
     def from_bundle(cls, bundle: Bundle) -> Axis:
-        """Return the window with some time around it, or the whole run if it has no window."""
+        """Create an axis that covers the measurement window plus a few seconds on each side.
+
+        If the run has no measurement window, the axis covers the whole run.
+        """
         if bundle.window:
             return cls(bundle.window[0] - LEAD_S, bundle.window[1] + TAIL_S, bundle.window[0])
         times = [sample.time for sample in status.samples(bundle)] or [0.0]
         return cls(times[0], max(times[-1], times[0] + 1), times[0])
 
     def seconds(self, moment: float) -> float:
-        """Return a moment (epoch s) in seconds since the window began."""
+        """Convert a Unix timestamp to seconds since the start of the measurement window."""
         return round(moment - self.zero, 2)
 
     def percent(self, moment: float) -> float:
-        """Return the position of a moment (epoch s) in percent of the width."""
+        """Convert a Unix timestamp to a position on the axis, from 0 (left) to 100 (right)."""
         return round(100 * (moment - self.start) / (self.end - self.start), 2)
 
 
 def read(bundle: Bundle, axis: Axis, offered: float | None) -> list[dict[str, Any]]:
-    """Return the data of all plots for the page's script. Plots without data have no lines.
+    """Return one dictionary per plot, in the format that the report's JavaScript expects.
 
-    ``offered`` is the offered rate in msg/s.
+    ``offered`` is the target send rate in messages per second. If the bundle has no data for a
+    plot, that plot's ``lines`` list is empty.
     """
     healthy, lines = bands(bundle), defaultdict(list)
     for key, name, line in _lines(bundle, offered):
@@ -167,7 +178,7 @@ def _scrapes(metrics: Metrics, node: str) -> list[tuple[float, prom.Scrape]]:
 
 
 def _levels(metrics: Metrics, node: str, family: str, factor: float = 1.0) -> Line:
-    """Return the sum of a gauge's series, multiplied."""
+    """Return a gauge's total in each scrape, multiplied by ``factor``."""
     return [
         (moment, factor * sum(point.value for point in points))
         for moment, scrape in _scrapes(metrics, node)
@@ -205,9 +216,10 @@ def _busy_cores(host: host_cpu.HostSamples) -> Line:
 
 
 def bands(bundle: Bundle) -> dict[str, float]:
-    """Map each plot to the highest value that any node reached in the healthy baseline.
+    """Return the baseline value of each plot, as ``{plot key: value}``.
 
-    Plots without a baseline value are left out.
+    The value is the maximum over all nodes in the healthy baseline run. Plots that have no baseline
+    value are omitted.
     """
     figures = (bundle.read_json("references/baseline.json") or {}).get("figures")
     highest: dict[str, float] = {}
@@ -231,9 +243,11 @@ def _drawn(name: str, line: Line, axis: Axis, nodes: Sequence[str]) -> dict[str,
 
 
 def thin(points: Line) -> Line:
-    """Reduce a line to at most POINTS points without losing peaks or gaps.
+    """Downsample a plotted line to at most ``POINTS`` points.
 
-    Each bucket keeps its highest value and one unknown value.
+    Consecutive points are grouped into buckets. The highest point in each bucket is kept, so peaks
+    stay visible. If a bucket has missing values (None), one of those points is also kept, so gaps
+    stay visible.
     """
     if len(points) <= POINTS:
         return points
@@ -262,9 +276,12 @@ def _rounded(value: float | None) -> float | None:
 
 
 def table(plot: Mapping[str, Any], begin: float, end: float) -> list[tuple[str, list[str]]]:
-    """Return a plot as table rows: the lowest, mean and highest value, then the mean of each step.
+    """Summarize a plot as a table with one column for each plotted line.
 
-    ``begin`` and ``end`` are the ends of the axis in seconds.
+    The first three rows contain the minimum, mean and maximum. Each remaining row contains the mean
+    over one time interval, such as "0 to 5 s".
+
+    ``begin`` and ``end`` are the limits of the plot's time axis, in seconds.
     """
     step = math.ceil((end - begin) / ROWS)
     spans: list[tuple[str, float, float, Callable[[Sequence[float]], float]]] = [
@@ -288,9 +305,13 @@ def _mean(values: Sequence[float]) -> float:
 
 
 def moments(axis: Axis, verdict: Verdict) -> list[dict[str, Any]]:
-    """Return the moments to mark on all plots: the start of the problem, and of failures.
+    """Return the events to mark on the time axis of every plot.
 
-    The problem began between ``earliest`` and ``at``, both in seconds since the window began.
+    The possible events are the start of the problem, the first failed send and the first failed
+    receive.
+
+    An event's exact time is not always known, so each event has a time range from ``"earliest"`` to
+    ``"at"``. Both values are seconds since the start of the measurement window.
     """
     since = parse_time(verdict["since"])
     earliest = parse_time(verdict["since_not_before"])

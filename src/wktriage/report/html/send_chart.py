@@ -1,4 +1,7 @@
-"""Lays out the verifying client's sends for the HTML report, with one row for each channel."""
+"""Builds the report's chart of the messages that the verifying client sent.
+
+The chart has one row for each channel.
+"""
 
 from __future__ import annotations
 
@@ -29,11 +32,17 @@ MAX_TICKS = 10
 
 
 class SendChart(NamedTuple):
-    """The chart. All positions and widths are percentages of the time axis.
+    """A chart that shows the outcome of sent messages over time, with one row per channel.
 
-    ``rows`` has each channel's outcomes by position, ``faults`` the position and width of each
-    shaded period, and ``ticks`` the position of each label. The labels are seconds since ``zero``,
-    which is the start of the fault or else the first send.
+    All positions and widths are percentages of the chart's width.
+
+    Attributes:
+        rows: The marks of each channel, as ``{channel: {position: outcome}}``.
+        mark_width: The width of one mark.
+        faults: A (position, width) pair for each period in which a fault was active.
+        ticks: The labels of the time axis, as ``{seconds: position}``.
+        zero: The Unix timestamp that the axis labels as 0 s. This is the start of the fault, or the
+            time of the first send if there was no fault.
     """
 
     rows: dict[str, dict[float, str]]
@@ -44,7 +53,10 @@ class SendChart(NamedTuple):
 
 
 def read(bundle: Bundle) -> SendChart | None:
-    """Return the chart, or None if the bundle has no usable history with sends."""
+    """Build the chart of the messages that the verifying client sent during a run.
+
+    Returns None if the client's history is missing, is unusable or contains no sends.
+    """
     if isinstance(result := verify(bundle), str) or not result.history.scheduled:
         return None
     history = result.history

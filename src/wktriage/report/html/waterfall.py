@@ -1,4 +1,7 @@
-"""Lays out the critical paths of real messages for the page, with a lane for each node."""
+"""Builds the waterfall charts that show where individual traced messages spent their time.
+
+Each chart has one horizontal lane per node.
+"""
 
 from __future__ import annotations
 
@@ -20,10 +23,10 @@ PERCENT_PER_LETTER = 0.7
 
 
 class PathBar(NamedTuple):
-    """One segment of a critical path.
+    """A bar in a waterfall chart, which represents one step on a message's critical path.
 
-    ``left`` and ``width`` are percentages of the axis. ``row`` identifies the table row of the
-    segment's function.
+    ``left`` and ``width`` are percentages of the chart's width. The report also lists the functions
+    in a table, and ``row`` is the index of this step's function in that table.
     """
 
     left: float
@@ -36,9 +39,10 @@ class PathBar(NamedTuple):
 
 
 class Waterfall(NamedTuple):
-    """The waterfall chart of one message.
+    """A waterfall chart that shows where one message spent its time.
 
-    ``axis`` is the full width in seconds. Messages that are compared use the same scale.
+    ``seconds`` is the latency of the message. ``axis`` is the length of the time axis in seconds.
+    When two messages are compared, both charts use the same axis length.
     """
 
     slow: bool
@@ -52,7 +56,12 @@ class Waterfall(NamedTuple):
 def read(
     bundle: Bundle, verdict: Verdict, reference: Bundle | None
 ) -> dict[Journey, list[Waterfall]]:
-    """Return a typical and a slow message of each journey, each after that of the reference."""
+    """Return the waterfall charts of a run, grouped under the keys "send" and "delivery".
+
+    Each group has a chart of a typical message and a chart of a slow message. If the reference run
+    has comparable traces, each chart is preceded by the matching chart from that run. The result is
+    empty if the run has no execution traces.
+    """
     paths = paths_with_reference(bundle, reference)
     if paths is None:
         return {}

@@ -1,4 +1,4 @@
-"""Shows the latency breakdown and how the cause was found, on the terminal and in the report."""
+"""Formats the latency breakdown and the reasoning behind a verdict for terminals and reports."""
 
 from __future__ import annotations
 
@@ -23,7 +23,11 @@ BAR_CHARACTERS = 24
 
 
 def lines(verdict: Verdict) -> list[str]:
-    """Return the explanation of a verdict, from symptom to cause, as lines for the terminal."""
+    """Return the lines of text in which ``wktriage explain`` shows how a verdict was reached.
+
+    The lines list the affected messages, the success criteria, the latency of each stage and the
+    steps that led to the cause.
+    """
     found = [f"{share:>8} of the messages: {text}" for text, share in shares(verdict)]
     for criterion in verdict["scenario"]["success_criteria"]:
         mark = {True: "met", False: "MISSED", None: "unknown"}[criterion["met"]]
@@ -50,7 +54,10 @@ def lines(verdict: Verdict) -> list[str]:
 
 
 def shares(verdict: Verdict) -> list[tuple[str, str]]:
-    """Return the kinds of failed messages, each with its share of all messages."""
+    """Return the percentage of messages that each type of problem affected.
+
+    An example result is ``[("not sent", "34 %"), ("sent late", "66 %")]``.
+    """
     found = verdict["symptom"]["shares"]
     return [(SHARES[kind], percent(share)) for kind, share in found.items() if share]
 

@@ -1,7 +1,7 @@
-"""The table of what changed since a run's reference.
+"""Describes how a run's costs and latencies differ from those of its reference run.
 
-Without a reference, the table has the functions that use most CPU time. Names come from evidence,
-so callers must escape them.
+If there is no reference run, the functions that use the most CPU time are shown instead. Function
+names come from untrusted evidence, so callers must escape them.
 """
 
 from __future__ import annotations
@@ -28,7 +28,11 @@ _MOVED = {RATE: 0.05, "cost_allocations": 0.05}
 
 
 def cells(changes: Changes) -> list[list[str]]:
-    """Return the table with its header: what a message costs, and under it the functions."""
+    """Return a table that compares the costs per message of a run and its reference run.
+
+    The first row is the header. Each cost, such as CPU time, is followed by indented rows for the
+    functions in which that cost changed.
+    """
     functions, rows = first_of(changes["functions"]), [["per message", "before", "now", ""]]
     for cost in changes["costs"]:
         name, before, now = cost["name"], cost["before"], cost["now"]
@@ -60,7 +64,11 @@ def _position(file: str, line: int) -> str:
 
 
 def slower(changes: Changes) -> str:
-    """Return the first latency that rose beyond its noise, as part of a sentence; else ""."""
+    """Describe a latency increase since the reference run.
+
+    The result is a phrase such as "the mean send latency rose from 10 ms to 15 ms (+50 %)". It is
+    empty if no latency rose by more than the measurement noise.
+    """
     explained = [each["cost"] for each in changes["functions"][:1]]
     risen = [cost for cost in changes["costs"] if cost.get("rose")]
     first = min(risen, key=lambda cost: cost["name"] not in explained, default=None)
@@ -70,10 +78,13 @@ def slower(changes: Changes) -> str:
 
 
 def regression(verdict: Verdict) -> str:
-    """Return what got significantly worse in a healthy run, as part of a sentence; else "".
+    """Return a phrase that describes how a healthy run is worse than its reference run.
 
-    That is a latency that rose since the reference run, or else a function that grew enough to be
-    the run's first finding. A run that missed its criteria has a more important headline.
+    If a latency rose, the phrase describes that increase. Otherwise, if the top finding is a
+    function that became more expensive, the phrase names that function.
+
+    The result is empty if there is no regression. It is also empty if the run is not healthy,
+    because such a run has a more important problem to report.
     """
     if verdict["category"] != HEALTHY or "changes" not in verdict:
         return ""
@@ -85,14 +96,22 @@ def regression(verdict: Verdict) -> str:
 
 
 def headline(verdict: Verdict) -> str:
-    """Return the headline of a verdict, preceded by its significant regression if it has one."""
+    """Return the headline of a verdict for display.
+
+    If a healthy run is significantly worse than its reference run, a sentence about the regression
+    is added at the start.
+    """
     if worse := regression(verdict):
         return f"{worse[0].upper()}{worse[1:]}. {verdict['headline']}"
     return verdict["headline"]
 
 
 def drift(verdict: Verdict) -> str:
-    """Return what grew since the oldest reference and not since the newest; "" if nothing did."""
+    """Return a sentence about a gradual regression, or an empty string if there is none.
+
+    A cost can grow so slowly that a comparison with the latest reference run misses it. This
+    function reports increases that appear only in the comparison with the oldest reference run.
+    """
     if "changes" not in verdict or "changes_since_oldest" not in verdict:
         return ""
     newest, oldest = verdict["changes"], verdict["changes_since_oldest"]
@@ -105,9 +124,11 @@ def drift(verdict: Verdict) -> str:
 
 
 def heading(changes: Changes, *, with_latency: bool = True) -> str:
-    """Return in a sentence or two what changed, or how large a change would have been seen.
+    """Summarize the changes since the reference run in one or two sentences.
 
-    A latency that rose comes first, unless the caller has said that already.
+    If nothing changed, the text states the smallest change that could have been detected. If a
+    latency rose, the text starts with that increase. Pass ``with_latency=False`` if you have
+    already reported the increase.
     """
     functions = first_of(changes["functions"])
     named = {
@@ -133,7 +154,7 @@ def heading(changes: Changes, *, with_latency: bool = True) -> str:
 
 
 def consumers(verdict: Verdict) -> list[list[str]]:
-    """Return the table of the functions that use most CPU time, with its header."""
+    """Return a table of the functions that use the most CPU time. The first row is the header."""
     sites = [site for site in verdict["code_locations"] if site["kind"] == "cpu"]
     rows = [
         [
@@ -148,9 +169,11 @@ def consumers(verdict: Verdict) -> list[list[str]]:
 
 
 def shown(verdict: Verdict, *, with_latency: bool = True) -> tuple[str, list[list[str]]]:
-    """Return the heading and the table of what changed since the reference run.
+    """Return a heading and a table that compare a run with its reference run.
 
-    Without a reference, the table has the top users of CPU, unless the verdict has a cause.
+    If there is no reference run, the table lists the functions that use the most CPU time. This
+    fallback applies only to healthy runs and to problems without a known cause. For other runs, the
+    heading and the table are empty.
     """
     if changes := verdict.get("changes"):
         return heading(changes, with_latency=with_latency), cells(changes)
@@ -164,14 +187,17 @@ def shown(verdict: Verdict, *, with_latency: bool = True) -> tuple[str, list[lis
 
 
 def has(verdict: Verdict, finding: WorthFixing) -> bool:
-    """Return whether a finding is one of the changes, and so in their table."""
+    """Return whether a finding is already listed as a change since the reference run."""
     functions = verdict["changes"]["functions"] if "changes" in verdict else []
     line = finding["file"], finding["line"]
     return not finding["command"] and any((f["file"], f["line"]) == line for f in functions)
 
 
 def is_unchanged(verdict: Verdict, finding: WorthFixing) -> bool:
-    """Return whether the reference had a finding, too: its cost was compared, and has not grown."""
+    """Return whether a finding's cost is no higher than it was in the reference run.
+
+    The result is False if the cost could not be compared. It is always False for a leak.
+    """
     if "changes" not in verdict:
         return False
     changes = verdict["changes"]
@@ -184,11 +210,18 @@ def is_unchanged(verdict: Verdict, finding: WorthFixing) -> bool:
 
 
 def proof(verdict: Verdict) -> str | None:
-    """Return the command that proves the changes, unless it is the next step anyway."""
+    """Return a command that uses repeated runs to confirm the changes since the reference run.
+
+    Returns None if there is no such command, or if the verdict already suggests it as the next
+    step.
+    """
     command = verdict["changes"]["command"] if "changes" in verdict else None
     return None if command == verdict["next_experiment"]["command"] else command
 
 
 def rows(text: str, cells: Sequence[Sequence[str]]) -> list[tuple[str, str]]:
-    """Return a sentence and a table as terminal rows."""
+    """Format the summary and the table of a comparison as (label, text) rows for the terminal.
+
+    The first row of ``cells`` is the table's header.
+    """
     return [("compared", text), *(table(cells[0], cells[1:], right=(1, 2)) if cells else ())]

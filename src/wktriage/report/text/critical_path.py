@@ -1,6 +1,6 @@
-"""The table of a verdict's critical path.
+"""Builds the critical path table, which shows where traced messages spent their time.
 
-Names come from evidence, so callers must escape them.
+The function names in the table come from untrusted evidence, so callers must escape them.
 """
 
 from __future__ import annotations
@@ -21,12 +21,16 @@ TERMINAL_LINES = 3
 
 
 def milliseconds(seconds: float) -> str:
-    """Format a time for a column, in which all have one decimal."""
+    """Format a duration in milliseconds. For example, 0.0123 seconds becomes "12.3 ms"."""
     return f"{seconds * 1000:.1f} ms"
 
 
 def cells(verdict: Verdict) -> list[list[str]]:
-    """Return the table with its header: what changed, or without a reference the largest waits."""
+    """Return the critical path table as a list of rows, starting with the header row.
+
+    If the run was compared with a reference run, the table shows the waits that changed. Otherwise
+    it shows the longest waits. The list is empty if no messages were traced.
+    """
     paths = journeys(verdict)
     if compared := [row for path in paths for row in _compared_cells(path)]:
         return [["critical path", "before", "now", ""], *compared]
@@ -82,13 +86,20 @@ def _of_machine(lines: Iterable[PathLine]) -> list[PathLine]:
 
 
 def unknown(verdict: Verdict) -> str:
-    """Return what the traces don't show, unless the headline says it."""
+    """Return a note about the limitations of a run's execution traces.
+
+    Sentences that already appear in the verdict's headline are omitted.
+    """
     sentences = verdict["critical_path"]["unknown"] if "critical_path" in verdict else []
     return " ".join(text for text in sentences if text not in verdict["headline"])
 
 
 def notices(verdict: Verdict) -> list[tuple[str, str]]:
-    """Return the rows that the terminal output has even if it does not show the table."""
+    """Return important warnings from the trace analysis as (label, text) rows.
+
+    A warning says that the server version was not recognized, or that the network became slower.
+    The terminal shows these warnings even when it omits the critical path table.
+    """
     if (path := verdict.get("critical_path")) is None:
         return []
     if not path.get("version_recognized", True):
@@ -98,7 +109,11 @@ def notices(verdict: Verdict) -> list[tuple[str, str]]:
 
 
 def other_functions(path: JourneyPath) -> dict[str, PathTimes | None]:
-    """Return the times ``now`` and ``before`` of all functions without a row of their own."""
+    """Add up the time spent in the functions that the critical path table does not list.
+
+    In the result, ``"now"`` holds the totals for this run. ``"before"`` holds the totals for the
+    reference run, or None if there was no comparison.
+    """
     rest = [line for line in path["lines"] if not line["function"]]
     before = [line["before"] for line in rest if line["before"]]
     return {
@@ -115,6 +130,6 @@ def _total(times: list[PathTimes]) -> PathTimes:
 
 
 def rows(verdict: Verdict) -> list[tuple[str, str]]:
-    """Return the table and what is unknown as terminal rows."""
+    """Return terminal rows with the critical path table and a note about its limitations."""
     header, *body = cells(verdict) or [[]]
     return [*table(header, body, right=(1, 2)), ("note", unknown(verdict))]

@@ -52,9 +52,11 @@ _LATENCIES = {
 
 
 def lines(rows: Iterable[Sequence[str | None]], width: int = WIDTH) -> list[str]:
-    """Wrap rows to ``width`` columns (at least 40). Commands, paths and tables are not wrapped.
+    """Format (label, text) rows as aligned lines for the terminal.
 
-    Control characters are made visible, since texts may come from evidence.
+    Text is wrapped at ``width`` columns, with a minimum of 40. Commands, report paths and tables
+    are never wrapped. Control characters are escaped, because the text can come from untrusted
+    evidence.
     """
     rows = list(rows)
     indent = 2 + max(len(label or "") for label, _ in (*rows, (REPORT, "")))
@@ -87,8 +89,14 @@ def verdict_rows(
 ) -> list[Row]:
     """Return the terminal output of a verdict as (label, text) rows.
 
-    ``run`` and ``stack`` are as in :func:`verdict_text.next_step`, ``source`` are the rows of
-    ``Source.rows``, and ``report`` is the path of the HTML report or the command that opens it.
+    Optional rows are included only if the output still fits within ``LINES`` lines.
+
+    Args:
+        verdict: The verdict to show.
+        run: The name to use for the run in suggested commands. The default is the run's id.
+        stack: The cluster options to add to suggested commands. See :func:`verdict_text.completed`.
+        source: The source code rows that ``SourceCode.rows`` returned.
+        report: The path of the HTML report, or a command that opens the report.
     """
     healthy = verdict["category"] == HEALTHY
     # The headline and the table of standalone traces already show their findings.
@@ -185,7 +193,7 @@ def _client(verdict: Verdict) -> list[tuple[int, Sequence[Row]]]:
 
 
 def _asks_where(verdict: Verdict) -> bool:
-    """Return whether a run is slow for no known cause, and has no reference that says more."""
+    """Return whether a run is slow, has no known cause and has no reference run."""
     slow = _SYMPTOMS.get(verdict["symptom"]["kind"]) == "SLOW"
     return slow and verdict["decided_by"] == "unexplained" and "changes" not in verdict
 
@@ -288,7 +296,7 @@ def _latency(verdict: Verdict) -> list[str]:
 
 
 def _source(source: Sequence[Sequence[str]]) -> list[Row]:
-    """Return the line of code that the headline names, or that which creates its error."""
+    """Return a row with the source line that caused the problem or created the logged error."""
     for label, text in source:
         if label == "line":
             return [(label, text.partition(": ")[2] or text)]

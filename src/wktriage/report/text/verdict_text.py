@@ -1,6 +1,6 @@
-"""Texts about a verdict, for the terminal, summary.md and the HTML report.
+"""Formats the parts of a verdict as text for the terminal, summary.md and the HTML report.
 
-They quote evidence, so callers must escape them.
+The returned strings can quote untrusted evidence, so callers must escape them.
 """
 
 from __future__ import annotations
@@ -65,7 +65,10 @@ class NextStep:
 
 
 def percent(share: float | None) -> str:
-    """Format a share (0 to 1) in percent; None is unknown."""
+    """Format a fraction as a percentage. For example, 0.25 becomes "25 %".
+
+    Returns "unknown" if ``share`` is None.
+    """
     if share is None:
         return "unknown"
     return "< 0.1 %" if 0 < share < 0.001 else f"{100 * share:.3g} %"
@@ -129,7 +132,10 @@ def _rounded(share: float) -> str:
 
 
 def nodes(verdict: Verdict) -> str:
-    """Return the names of the first few nodes at fault, and how many more there are."""
+    """Return the names of the faulty nodes, separated by commas.
+
+    A long list is cut off and ends with a count, such as "3 more nodes".
+    """
     return ", ".join(_first(verdict["nodes"], NODES_SHOWN, "more node"))
 
 
@@ -140,7 +146,7 @@ def _first(texts: Sequence[str], most: int, noun: str) -> list[str]:
 
 
 def headline(verdict: Verdict) -> str:
-    """Return category and nodes as one phrase."""
+    """Return the verdict's category and the faulty nodes, such as "send_path on wk-node2"."""
     named = nodes(verdict)
     return verdict["category"] + (f" on {named}" if named else "")
 
@@ -202,10 +208,14 @@ def confidence_label(verdict: Verdict) -> str:
 def next_step(
     verdict: Verdict, stack: Mapping[str, str] | None = None, run: str | None = None
 ) -> NextStep:
-    """Return the step that a verdict recommends. A healthy run without findings needs no action.
+    """Return the step that a verdict recommends, with commands that the user can copy.
 
-    ``stack`` maps variable names to the command-line options that say where the cluster runs. If
-    ``run`` is given, the commands use that name instead of the run's id.
+    For a healthy run without findings, the step is "No action is needed."
+
+    Args:
+        verdict: The verdict of the run.
+        stack: The cluster options to add to the commands. See :func:`completed`.
+        run: The name to use for the run in the commands. The default is the run's id.
     """
     step = verdict["next_experiment"]
     if verdict["category"] == "healthy" and not verdict["findings"]:
@@ -224,7 +234,11 @@ def _change(step: NextExperiment) -> str:
 
 
 def naming(line: str, bundle: str, run: str | None) -> str:
-    """Return a command line in which ``run``, if given, replaces the run's id ``bundle``."""
+    """Replace a run's id in a command line with another name for the same run.
+
+    ``bundle`` is the id to look for, and ``run`` is the replacement, such as "c506". If ``run`` is
+    None, the command line is returned unchanged.
+    """
     parsed = commands.parse(line) if run else []
     for variable in _RUN_VARIABLES:
         parsed = [command.replacing(variable, bundle, run) for command in parsed]
@@ -232,7 +246,11 @@ def naming(line: str, bundle: str, run: str | None) -> str:
 
 
 def note(verdict: Verdict, line: str) -> str:
-    """Explain the placeholders of a command line, and name the run's settings that it lacks."""
+    """Return a note to display below a suggested command line.
+
+    The note explains any placeholders that the user must fill in. If the command starts a new run,
+    the note also lists the custom server settings that the command does not carry over.
+    """
     options = [pair for command in commands.parse(line) for pair in command.options]
     covered = {value.partition("=")[0] for variable, value in options if variable == "node_env"}
     covered.add(verdict["next_experiment"]["variable"])
@@ -248,10 +266,10 @@ def note(verdict: Verdict, line: str) -> str:
 
 
 def completed(line: str, stack: Mapping[str, str]) -> str:
-    """Add the options that say where the cluster runs to each command in a line.
+    """Add the user's cluster options to each command in a command line.
 
-    ``stack`` maps variable names to these options. If a command already sets an option, such as
-    data_root, the command keeps its own value.
+    ``stack`` maps variable names to options, as in ``{"data_root": "--data-root /mnt/data"}``. An
+    option is skipped if the command already sets it or does not accept it.
     """
     parsed = commands.parse(line) if stack else []
     return commands.chain(_with_stack(command, stack) for command in parsed) or line
@@ -266,7 +284,10 @@ def _with_stack(command: commands.Command, stack: Mapping[str, str]) -> commands
 
 
 def profile_command(verdict: Verdict) -> str:
-    """Return the command to view the CPU profiles of all nodes; empty if there are none."""
+    """Return a ``go tool pprof`` command that opens the CPU profiles of all nodes.
+
+    Returns an empty string if the run has no CPU profiles.
+    """
     profiled = signal(verdict, "node_gc_cpu_share")
     folder = f"runs/{commands.name(verdict['bundle'], 'RUN')}/pprof"
     command = commands.line("go", "tool", "pprof", "-http=:", folder)
@@ -274,7 +295,11 @@ def profile_command(verdict: Verdict) -> str:
 
 
 def settings(verdict: Verdict) -> str:
-    """Return the settings that differ from the defaults or the scenario; empty if none do."""
+    """List the run's non-default settings in one line of text.
+
+    Server settings are compared with WuKongIM's defaults, and workload settings are compared with
+    the scenario. The result is empty if no setting differs.
+    """
     return "; ".join(
         f"{s['name']} = {s['value']} "
         f"({'scenario' if s['kind'] == 'workload' else 'default'}: "
@@ -322,7 +347,11 @@ def details(verdict: Verdict) -> list[tuple[str | None, str]]:
 
 
 def gate_rows(verdict: Verdict) -> list[tuple[str, str]]:
-    """Return label and text of the rows about a run of WuKongIM's gate, after its criteria."""
+    """Return the extra (label, text) rows for a run of WuKongIM's CI load test (the gate).
+
+    The rows say which part is at fault, whether wktriage disagrees with the gate's own result, and
+    what changed since the reference run. For any other type of run, the list is empty.
+    """
     if (gate := verdict.get("gate")) is None:
         return []
     rows = {"at fault": gate["fault"], "gate": gate["disagreement"], "changed": gate["changed"]}
@@ -336,7 +365,12 @@ def not_checked(row: Unknown) -> str:
 
 
 def unchecked(verdict: Verdict) -> list[str]:
-    """Return the checks that were due and could not be made, if the run is inconclusive."""
+    """Return a message for each required check that could not be performed.
+
+    The messages explain why a verdict is inconclusive, so the list is normally empty for other
+    verdicts. The exception is a run of WuKongIM's CI load test (the gate), whose missing files are
+    always reported.
+    """
     due = [not_checked(row) for row in verdict["unknown"] if row["due"]]
     if "gate" in verdict and verdict["category"] != "insufficient_evidence":
         # A file that the gate's folder lacks is named whatever the verdict is.
@@ -349,15 +383,18 @@ def unchecked(verdict: Verdict) -> list[str]:
 
 
 def missing_metrics(verdict: Verdict) -> str:
-    """Name the first few metric families that the servers don't export; "" if there are none."""
+    """Return a sentence that lists the expected metrics that the servers do not export.
+
+    Only the first few metrics are named. The result is empty if no metric is missing.
+    """
     names = _first(list(verdict["missing_metrics"]), FAMILIES_SHOWN, "more metric")
     return say("metrics_not_exported", names=names)
 
 
 def identity(verdict: Verdict) -> str:
-    """Return the bundle's id and the hash of its manifest.
+    """Return a string that identifies a bundle by its id and the hash of its manifest.
 
-    The hash is included because any bundle can claim the same id.
+    The id alone is not enough, because an id is easy to forge.
     """
     digest = verdict["manifest_sha256"]
     name = verdict["bundle"]
@@ -365,11 +402,18 @@ def identity(verdict: Verdict) -> str:
 
 
 def tampered(verdict: Verdict) -> list[str]:
-    """Return the first few files that don't match the manifest."""
+    """Return messages about the files in a bundle that do not match its manifest.
+
+    A long list is cut off and ends with a count, such as "3 more files".
+    """
     return _first(verdict["mismatches"], MISMATCHES_SHOWN, "more file")
 
 
 def left_on_hosts(entries: object) -> str:
-    """Describe a manifest's ``left_on_hosts`` entries. Return "" if there are none."""
+    """Return a message about evidence that has not yet been fetched from the hosts.
+
+    ``entries`` is the ``left_on_hosts`` list from the bundle's manifest. If the list is empty, the
+    message is also empty.
+    """
     hosts = [e for e in entries if isinstance(e, Mapping)] if isinstance(entries, list) else []
     return say("left_on_hosts", hosts=hosts, others=[host.get("host") for host in hosts[2:]])

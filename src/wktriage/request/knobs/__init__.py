@@ -181,9 +181,10 @@ class Hypotheses(Declared, frozen=True):
 
 @cache
 def load(directory: Path = DIRECTORY) -> dict[str, Knob]:
-    """Return all knobs by name.
+    """Load the knob definitions, and return a mapping from names to knobs.
 
-    Raises UsageError with the error's location if a file is invalid.
+    A knob is a setting that an experiment can change. Raises UsageError if a definition file is
+    invalid.
     """
     knobs: dict[str, Knob] = {}
     for path in (directory / f"{name}.yml" for name in ("workload", "node", "code")):
@@ -206,7 +207,7 @@ def load(directory: Path = DIRECTORY) -> dict[str, Knob]:
 
 @cache
 def hypotheses(directory: Path = DIRECTORY) -> Mapping[str, HypothesisEntry]:
-    """Return the hypotheses by id.
+    """Load hypotheses.yml, and return a mapping from ids to hypotheses.
 
     Raises UsageError if a hypothesis is invalid or refers to an unknown knob or scenario.
     """

@@ -60,10 +60,11 @@ Inspected = Mapping[str, Any]
 
 
 class Cluster(Declared, frozen=True):
-    """The part of a request that identifies the running cluster.
+    """The location of an existing cluster that wktriage observes.
 
-    Either ``project`` names a Compose project, or ``nodes`` maps each node id to its host and API
-    URL.
+    Attributes:
+        project: The name of the cluster's Compose project. It is used only if ``nodes`` is empty.
+        nodes: A mapping from node ID to a (host name, API URL) pair.
     """
 
     project: str
@@ -71,15 +72,15 @@ class Cluster(Declared, frozen=True):
 
     @classmethod
     def from_request(cls, request: Request) -> Cluster:
-        """Return the attached cluster's details, as stored in a checked request."""
+        """Read the location of the running cluster from a validated request."""
         return convert(request.own, cls, "wk_request")
 
 
 class AttachDriver(Driver):
-    """Observes a cluster; never starts, changes or stops anything in it.
+    """Observes an existing cluster without starting, changing or stopping it.
 
-    The cluster is a Compose project on the controller (``stack_project``), or the nodes in the
-    ``wk_api_urls`` of each host, by node id.
+    The user identifies the cluster with one of two variables. ``stack_project`` names a local
+    Compose project. Alternatively, the host variable ``wk_api_urls`` maps node IDs to API URLs.
     """
 
     name = "attach"
@@ -89,7 +90,11 @@ class AttachDriver(Driver):
     attached = True
 
     def check_request(self, asked: RequestBuilder) -> Request:
-        """Return the checked request. The workload is that of the cluster's simulator, if any."""
+        """Validate the user's options for observing a running cluster, and return the request.
+
+        If the cluster has a load simulator, the workload is read from the simulator's environment.
+        Raises UsageError for options that would change the cluster, such as ``fault``.
+        """
         if "fault" in asked.values:
             raise UsageError(
                 "Faults are only injected into a cluster that wktriage has started itself. "
@@ -142,7 +147,10 @@ class AttachDriver(Driver):
         return None
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return what is known about the cluster without access to its hosts."""
+        """Return the image, configuration and workload of the running cluster.
+
+        These details come from Docker, so they are missing if the user gave only the nodes' URLs.
+        """
         facts = {"driver": self.name, "project": request.project, "mode": "attached"}
         if Cluster.from_request(request).nodes:
             return {**facts, "workload": {}}
@@ -162,7 +170,7 @@ class AttachDriver(Driver):
         }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
-        """Write the topology of the running cluster."""
+        """Write the running nodes to topology.json and return the result of :meth:`identify`."""
         sim = None
         if urls := Cluster.from_request(request).nodes:
             nodes = [api_node(int(number), host, url) for number, (host, url) in urls.items()]
@@ -180,7 +188,7 @@ class AttachDriver(Driver):
         return self.identify(request, site)
 
     def remove(self, project: str, runs_dir: Path) -> bool:
-        """Do nothing: the cluster is not ours."""
+        """Do nothing and return False, because wktriage did not start this cluster."""
         return False
 
     def _containers(self, project: str, scenario: str) -> dict[str, dict[str, Any]]:

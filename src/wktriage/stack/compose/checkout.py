@@ -22,9 +22,10 @@ NODE_CONFIG_TARGET = "/etc/wukongim/wukongim.toml"
 
 
 def read_services(checkout: Path) -> dict[str, Any]:
-    """Return the services of the checkout's compose file.
+    """Return the ``services`` section of a WuKongIM checkout's docker-compose.yml.
 
-    Raises UsageError when it can't be parsed, or has no ``wk-node<N>`` or no ``wk-sim``.
+    The file must define ``wk-sim`` and at least one ``wk-node<N>`` service. Raises UsageError if
+    these services are missing or the file cannot be parsed.
     """
     compose_file = checkout / COMPOSE_FILE
     try:
@@ -48,7 +49,10 @@ def numbers(services: Mapping[str, Any]) -> dict[str, int]:
 
 
 def image_of(services: Mapping[str, Any]) -> str:
-    """Return the image of the nodes. Raises UsageError if they have different images or none."""
+    """Return the name of the Docker image that all node services use.
+
+    Raises UsageError if a node has no image or the nodes use different images.
+    """
     names = {str(services[name].get("image", "")) for name in numbers(services)}
     if len(names) != 1 or "" in names:
         raise UsageError(f"the nodes in {COMPOSE_FILE} must all have the same image")
@@ -56,9 +60,9 @@ def image_of(services: Mapping[str, Any]) -> str:
 
 
 def port_mappings(service: Mapping[str, Any], offset: int) -> list[dict[str, Any]]:
-    """Return a service's ``ports`` in Compose's long syntax, with host ports moved by ``offset``.
+    """Return a service's ports in Compose's long syntax, adding ``offset`` to each host port.
 
-    Raises UsageError for a port that must be moved but isn't a plain number.
+    Raises UsageError if the offset cannot be added, for example because a host port is a range.
     """
     mappings = []
     for entry in service.get("ports") or []:
@@ -86,7 +90,7 @@ def _long_syntax(entry: str) -> dict[str, Any]:
 
 
 def host_ports(services: Mapping[str, Any], offset: int) -> list[int]:
-    """Return the host ports of the services that the harness starts."""
+    """Return the sorted host ports of the nodes and the simulator, with ``offset`` added."""
     published = {
         str(mapping.get("published"))
         for name in (*numbers(services), SIM_SERVICE)
@@ -96,7 +100,10 @@ def host_ports(services: Mapping[str, Any], offset: int) -> list[int]:
 
 
 def mounted_from(service: Mapping[str, Any], target: str, checkout: Path) -> Path | None:
-    """Return the host path that a service binds to ``target``, or None."""
+    """Return the host path that a Compose service mounts at the container path ``target``.
+
+    Returns None if there is no such mount or its host path contains a variable.
+    """
     for volume in service.get("volumes") or []:
         if isinstance(volume, dict):
             source, where = volume.get("source"), volume.get("target")
@@ -108,9 +115,11 @@ def mounted_from(service: Mapping[str, Any], target: str, checkout: Path) -> Pat
 
 
 class NodeConfig:
-    """The settings that the harness needs from a node's TOML file, or the server's defaults.
+    """The settings from the TOML file that a node's Compose service mounts.
 
-    ``api_port`` and ``data_dir`` are those in the container. Raises UsageError for a damaged file.
+    ``api_port`` and ``data_dir`` are the port and the path inside the container. They have default
+    values if the file does not set them. The constructor raises UsageError if the file is
+    unreadable or invalid.
     """
 
     def __init__(self, service: Mapping[str, Any], checkout: Path) -> None:
@@ -125,7 +134,11 @@ class NodeConfig:
         self.data_dir = str(self.settings.get("node", {}).get("data_dir", "/var/lib/wukongim"))
 
     def log_dir(self, mounted: Path) -> str | None:
-        """Return the logs' directory on the host; None if it isn't in the data directory."""
+        """Return the host path of the node's log directory.
+
+        ``mounted`` is the host path of the node's data directory. Returns None if the node writes
+        its logs outside that directory.
+        """
         logs = Path(self.settings.get("log", {}).get("dir") or "/")
         if not logs.is_relative_to(self.data_dir):
             return None
@@ -133,7 +146,10 @@ class NodeConfig:
 
 
 def sim_settings(services: Mapping[str, Any], checkout: Path) -> dict[str, Any]:
-    """Return the simulator's dev-sim.yaml. Raises UsageError if it is missing or damaged."""
+    """Read the load simulator's settings from dev-sim.yaml in a WuKongIM checkout.
+
+    Raises UsageError if the file is missing or invalid.
+    """
     folder = mounted_from(services[SIM_SERVICE], SIM_CONFIG_TARGET, checkout)
     if folder is None:
         raise UsageError(
@@ -148,7 +164,10 @@ def sim_settings(services: Mapping[str, Any], checkout: Path) -> dict[str, Any]:
 
 
 def variable_of(service: Mapping[str, Any], name: str) -> str:
-    """Return a variable in a service's ``environment`` as it is written there, or ""."""
+    """Return the value of an environment variable of a Compose service, or "" if it is unset.
+
+    References such as ``${NAME}`` are not expanded.
+    """
     variables = service.get("environment") or {}
     if not isinstance(variables, Mapping):
         variables = dict(str(entry).partition("=")[::2] for entry in variables)

@@ -1,7 +1,7 @@
-"""The compose driver: runs the checkout's compose file under the harness's project name.
+"""Runs a cluster with the docker-compose.yml of a WuKongIM checkout.
 
-The checkout is on the controller and is never written to. Role stack puts an override over its
-compose file, so the user's own stack is not affected.
+wktriage uses its own Compose project name and puts its changes in a separate override file. The
+checkout is never modified, and containers that the user started from it are not affected.
 """
 
 from __future__ import annotations
@@ -80,12 +80,12 @@ class Project(Declared, frozen=True):
 
     @classmethod
     def from_request(cls, request: Request) -> Project:
-        """Return the Compose project's details, as stored in a checked request."""
+        """Read the Compose-specific settings from a validated request."""
         return convert(request.own, cls, "wk_request")
 
 
 class ComposeDriver(Driver):
-    """Runs the stack in containers on the inventory's host."""
+    """Runs the nodes and the load generator with Docker Compose on a single host."""
 
     name = "compose"
     remembers = (CHECKOUT, COMMAND)
@@ -124,7 +124,7 @@ class ComposeDriver(Driver):
         return replace(request, checkout=str(checkout), own=own.as_dict())
 
     def describe_code(self, request: Request) -> str | None:
-        """Say which code the nodes will run: a git ref, the working tree, or an existing image."""
+        """Return a phrase that tells the user which commit, working tree or image will run."""
         if request.code:
             return super().describe_code(request)
         image, build = _image(request), _build_policy(request)
@@ -150,7 +150,11 @@ class ComposeDriver(Driver):
     def preflight(
         self, request: Request, probes: Mapping[str, Mapping[str, Any]], findings: Findings
     ) -> None:
-        """Check checkout, data root, engine, image and ports."""
+        """Add an error to ``findings`` for each problem that would prevent the run.
+
+        The checks cover the WuKongIM checkout, the data directory, Docker, the image and the ports.
+        ``probes`` maps each host to its result from the ``wk_host_probe`` module.
+        """
         if request.checkout is None:
             findings.errors.append(UsageError(NO_CHECKOUT))
         for host, probe in probes.items():
@@ -164,7 +168,10 @@ class ComposeDriver(Driver):
             _check_ports(probe["taken"], engine, request.project, findings)
 
     def inspection(self, request: Request, host: str) -> dict[str, Any] | None:
-        """Ask the host about the image's binaries, and about the data that the run starts with."""
+        """Return the arguments for the ``wk_inspect`` Ansible module.
+
+        The arguments list the binaries in the image and any data directories that the run reuses.
+        """
         root = Path(request.data_root)
         if request.data_snapshot is not None:
             root = snapshots.directory(root) / request.data_snapshot
@@ -195,9 +202,10 @@ class ComposeDriver(Driver):
         return Detected.from_binary(f"the source code in {checkout}", server, generator)
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for tasks and templates, which docs/how-to/automation.md lists.
+        """Return the variables that the Ansible tasks and templates need to create the cluster.
 
-        Raises UsageError if the image's server can't use the existing data.
+        The variables are documented in docs/how-to/automation.md. Raises UsageError if this
+        WuKongIM version cannot read the existing data.
         """
         detected = _detect_in_image(request, site)
         support.check_data(detected, site.reports)
@@ -252,7 +260,7 @@ class ComposeDriver(Driver):
         }
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the facts of the stack, given the host's report of the image."""
+        """Return the image, source revision and node configuration that identify the cluster."""
         configs = _configs(request)
         settings = {name: config.settings for name, config in configs.items()}
         complete = all(config.path for config in configs.values())
@@ -277,7 +285,11 @@ class ComposeDriver(Driver):
         }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
-        """Restore the request's snapshot, if any, and write the topology of the containers."""
+        """Finish setting up the cluster after Ansible has created its containers.
+
+        This method restores a data snapshot if one was requested, and writes topology.json. It
+        returns the result of :meth:`identify`, plus the binaries' checksums and the data size.
+        """
         facts, report = self.identify(request, site), site.reports[site.hosts[0]]
         measured = report.data_bytes_at_start
         if request.data_snapshot is not None:
@@ -316,7 +328,10 @@ class ComposeDriver(Driver):
 
     @as_our_errors()
     def snapshot(self, request: Request, name: str) -> dict[str, Any]:
-        """Take a snapshot of the data of all nodes, which must be stopped."""
+        """Save a named copy of the nodes' data, and return its name, checksum and size.
+
+        Raises UsageError if the cluster is still running or is on a remote host.
+        """
         if Project.from_request(request).remote:
             raise UsageError(NO_SNAPSHOTS)
         if wk_docker.containers(request.project, running_only=True):

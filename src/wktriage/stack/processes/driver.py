@@ -1,4 +1,4 @@
-"""The processes driver: runs both binaries as processes, on this machine or on several hosts."""
+"""Runs the WuKongIM nodes and the load generator as plain processes on one or more hosts."""
 
 from __future__ import annotations
 
@@ -45,13 +45,15 @@ STOP_SECONDS = 10  # same as for containers
 
 
 class Layout(Declared, frozen=True):
-    """The part of a request that says where each process runs.
+    """The assignment of a cluster's processes to hosts and ports.
 
-    ``places`` lists the nodes, followed by the simulator. ``workers`` lists the workers of
-    ``wkbench run``, which are started only if the scenario uses that command.
-
-    ``local`` names the hosts that are the controller itself. ``undeclared`` names the hosts that
-    the inventory does not declare as benchmark hosts.
+    Attributes:
+        places: The host and ports of each node. The last entry is for the load simulator.
+        local: The inventory hosts that are the local machine.
+        undeclared: The hosts that do not set ``wk_benchmark_host: true`` in the inventory.
+        programs: The binaries of the server and the load generator.
+        workers: The host and port of each wkbench worker. Workers are started only if the scenario
+            uses ``wkbench run``.
     """
 
     places: tuple[Place, ...]
@@ -67,25 +69,32 @@ class Layout(Declared, frozen=True):
 
     @property
     def nodes(self) -> tuple[Place, ...]:
-        """The places of the nodes."""
+        """The host and ports of each WuKongIM node."""
         return self.places[:-1]
 
     @property
     def hosts(self) -> list[str]:
-        """Names of the hosts that run a process in some scenario."""
+        """The names of all hosts that are assigned a node, the simulator or a load worker."""
         return list(dict.fromkeys(place.host for place in (*self.places, *self.workers)))
 
     def listening(self, request: Request) -> tuple[Place, ...]:
-        """Return the places whose ports this run needs."""
+        """Return the host and ports of each process that listens for connections in this run."""
         return (*self.places, *(self.workers if request.load else ()))
 
     def running(self, request: Request) -> tuple[Place, ...]:
-        """Return the places of this run's processes: the nodes, then simulator or workers."""
+        """Return the host and ports of each process to start for this run.
+
+        The nodes come first. They are followed by the wkbench workers if the scenario uses
+        ``wkbench run``, and by the load simulator otherwise.
+        """
         return (*self.nodes, *self.workers) if request.load else self.places
 
 
 class ProcessesDriver(Driver):
-    """Runs the stack as processes. Module wk_processes does the work on the hosts."""
+    """Runs the nodes and the load generator as plain processes, without Docker.
+
+    The ``wk_processes`` Ansible module sets up the processes on each host.
+    """
 
     name = "processes"
     remembers = (CHECKOUT, *BINARIES, COMMAND)
@@ -134,7 +143,7 @@ class ProcessesDriver(Driver):
         return replace(request, own=own.as_dict())
 
     def describe_code(self, request: Request) -> str | None:
-        """Name the server's binary, unless it is built for the run."""
+        """Return a phrase that tells the user which commit, release or binary will run."""
         if request.code:
             return super().describe_code(request)
         server = Layout.from_request(request).programs[SERVER]
@@ -195,7 +204,10 @@ class ProcessesDriver(Driver):
         return _detect(request, main) if SERVER in main else None
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the facts of the stack, given the configuration that the role has recorded."""
+        """Return the hosts, binary checksums and node configuration that identify the cluster.
+
+        The ``stack`` role must have written the nodes' configuration files before this call.
+        """
         own = Layout.from_request(request)
         settings = {
             node.name: _settings(request, own, site.config(node.name)) for node in own.nodes
@@ -227,11 +239,12 @@ class ProcessesDriver(Driver):
         }
 
     def place(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the variables for tasks and templates, which docs/how-to/automation.md lists.
+        """Return the variables that the Ansible tasks and templates need to create the cluster.
 
-        ``processes`` maps each host to its arguments for wk_processes. ``copies`` maps a host to
-        the binaries that must be copied there. Raises UsageError if the server cannot use the
-        existing data.
+        For example, ``processes`` lists the processes to create on each host, and ``copies`` lists
+        the binaries to upload. All variables are documented in docs/how-to/automation.md.
+
+        Raises UsageError if this WuKongIM version cannot read the existing data.
         """
         own = Layout.from_request(request)
         top = _directory(request.host_dir, request.project)
@@ -294,7 +307,10 @@ class ProcessesDriver(Driver):
         }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
-        """Write the topology. Raises InfraError for hosts without processes."""
+        """Write topology.json, and return the result of :meth:`identify` plus the data size.
+
+        Raises InfraError if Ansible did not create the processes on every host.
+        """
         own = Layout.from_request(request)
         silent = [host for host in own.hosts if not site.reports.get(host, HostReport()).python]
         if silent:
@@ -310,11 +326,17 @@ class ProcessesDriver(Driver):
 
     @as_our_errors()
     def remove(self, project: str, runs_dir: Path) -> bool:
-        """Stop the processes on this machine. The task file stops those on other hosts."""
+        """Stop and remove the cluster's local processes, and return whether the cluster existed.
+
+        Processes on remote hosts are removed by Ansible tasks instead.
+        """
         return wk_supervisor.remove(str(_directory(runs_dir, project)))
 
     def unbuilt(self, code: Code) -> str | None:
-        """Return an error message if the build lacks one of the two binaries, otherwise None."""
+        """Return an error message if the build lacks the server or the load generator binary.
+
+        Returns None if both binaries exist.
+        """
         for variable, names in programs.FILE_NAMES.items():
             if programs.find(Path(code.directory), variable) is None:
                 return f"no executable {' or '.join(names)} in $WK_BUILD_DIRECTORY"

@@ -1,4 +1,4 @@
-"""Places processes on hosts and ports, for any number of nodes."""
+"""Assigns a host and ports to each node and load generator of a cluster."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ MAX_NODES_A_HOST = 100
 
 
 class Place(Declared, frozen=True):
-    """A process's host and ports. ``id`` is the node id, None for the simulator."""
+    """The host and ports that are assigned to one process.
+
+    ``id`` is the WuKongIM node ID, or None if the process is a load generator.
+    """
 
     name: str
     host: str
@@ -34,18 +37,21 @@ class Place(Declared, frozen=True):
     id: int | None = None
 
     def moved(self, offset: int) -> Place:
-        """Return the place with ``offset`` added to its ports. Raises UsageError."""
+        """Return a copy with ``offset`` added to every port.
+
+        Raises UsageError if a resulting port number is too high.
+        """
         return replace(self, ports={name: shifted(p, offset) for name, p in self.ports.items()})
 
     def at(self, listener: str = "api") -> str:
-        """Return the address at which others reach a listener."""
+        """Return the ``address:port`` that clients use for a listener, such as "gateway"."""
         return _endpoint(self.address, self.ports[listener])
 
     def bound(self, listener: str = "api") -> str:
-        """Return the address to listen on.
+        """Return the ``address:port`` that the process should listen on.
 
-        If the host is given by name, the process listens on all interfaces. The name could resolve
-        to the loopback address there, which other hosts cannot reach.
+        If the inventory gives a hostname instead of an IP address, the process listens on 0.0.0.0.
+        A machine can resolve its own hostname to 127.0.0.1, which other hosts could not reach.
         """
         try:
             ipaddress.ip_address(self.address)
@@ -80,10 +86,10 @@ def layout(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
 
 
 def workers(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
-    """Place ``wk_worker_count`` workers (default 1) of ``wkbench run`` on each host of wk_sim.
+    """Assign a host and a port to each wkbench load worker.
 
-    The first worker is named wk-sim, like the simulator. Raises UsageError if a host variable is
-    invalid.
+    Each host in the inventory group ``wk_sim`` runs ``wk_worker_count`` workers (default 1). The
+    workers are named wk-sim, wk-sim2 and so on. Raises UsageError if a host variable is invalid.
     """
     places: list[Place] = []
     for host in _groups(hosts)[1]:
@@ -100,9 +106,10 @@ def _groups(hosts: Sequence[StackHost]) -> tuple[Sequence[StackHost], Sequence[S
 
 
 def peers(places: Iterable[Place]) -> dict[str, Place]:
-    """Return a mapping from ``address:port`` to place, with one entry per host.
+    """Choose one endpoint on each host for testing connectivity between the hosts.
 
-    The mapping is empty if there is only one host.
+    The result maps each ``address:port`` to the process that will listen there. It is empty if all
+    processes run on the same host.
     """
     by_host = {place.host: place for place in places}
     if len(by_host) == 1:

@@ -1,4 +1,7 @@
-"""Finds the two binaries of each host: the user's, a build's, a release's or the host's own."""
+"""Finds the WuKongIM server and load generator binaries for each host.
+
+A binary can come from a local path, a build, an official release, or a path on the host itself.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,13 @@ FILE_NAMES = {
 
 
 class Program(Declared, frozen=True):
-    """The path of a binary, on the controller or ``on_hosts``, and its description, if known."""
+    """The location of a server or load generator binary.
+
+    Attributes:
+        file: The path of the binary.
+        binary: The binary's checksum and version, or None if it has not been inspected yet.
+        on_hosts: Whether the path is on the cluster's hosts rather than on the Ansible controller.
+    """
 
     file: str
     binary: Binary | None = None
@@ -73,7 +82,10 @@ def requested(asked: RequestBuilder, code: Code | None) -> Programs:
 
 
 def find(directory: Path, variable: str) -> Path | None:
-    """Return the executable for this variable in the directory of a build or a release, if any."""
+    """Return the path of the server or load generator in a directory, or None if it is missing.
+
+    ``variable`` selects the executable to look for, and is either ``SERVER`` or ``GENERATOR``.
+    """
     files = (directory / name for name in FILE_NAMES[variable])
     return next((file for file in files if file.is_file() and os.access(file, os.X_OK)), None)
 
@@ -81,10 +93,16 @@ def find(directory: Path, variable: str) -> Path | None:
 def by_host(
     named: Programs, release: Code | None, reports: Mapping[str, HostReport]
 ) -> dict[str, Programs]:
-    """Return the programs of each host, given the result of :func:`requested` and wk_inspect.
+    """Map each host name to the server and load generator binaries that the host will run.
 
-    Raises InfraError if a binary on the hosts is missing or differs between them, and UsageError
-    if the release can't be used.
+    Args:
+        named: The binaries that :func:`requested` has already selected.
+        release: The WuKongIM release that supplies the remaining binaries, if any.
+        reports: Each host's platform and installed binaries, as reported by ``wk_inspect``.
+
+    Raises:
+        InfraError: A preinstalled binary is missing on a host or differs between hosts.
+        UsageError: The release cannot be unpacked or lacks a required binary.
     """
     shared = {
         variable: _on_hosts(program.file, reports) if program.on_hosts else program

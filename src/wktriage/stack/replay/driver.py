@@ -1,7 +1,7 @@
-"""The replay driver: serves a recorded incident again, on the controller.
+"""Replays a recorded incident on the local machine instead of starting a real cluster.
 
-Its own part of a request has ``bundle_dir`` and ``baseline_dir``, which are the unpacked recordings
-of the incident and of its baseline.
+The driver stores two paths in ``Request.own``. ``bundle_dir`` is the unpacked recording of the
+incident, and ``baseline_dir`` is the unpacked recording of its baseline run.
 """
 
 from __future__ import annotations
@@ -35,14 +35,20 @@ PLAYED = "incident"
 
 
 class ReplayDriver(Driver):
-    """Serves a recording. Requests must match what was recorded."""
+    """Imitates a cluster by replaying a recorded run.
+
+    The user's options, such as the scenario, must match the settings of the recorded run.
+    """
 
     name = "replay"
     replays = True
     runs_baselines = False
 
     def check_request(self, asked: RequestBuilder) -> Request:
-        """Return the recording's request. Raises UsageError if it doesn't match this request."""
+        """Find the recording that matches the user's options, and return a request to replay it.
+
+        Raises UsageError if no recording matches.
+        """
         if asked.needs_stack and any(host.in_play and not host.local for host in asked.hosts):
             raise UsageError(
                 "A replay runs on this machine. Use -i replay, or an inventory whose host has "
@@ -82,7 +88,10 @@ class ReplayDriver(Driver):
         )
 
     def identify(self, request: Request, site: Site) -> dict[str, Any]:
-        """Return the facts of the recorded stack, and the host of the replay."""
+        """Return the image and configuration that identify the recorded cluster.
+
+        The driver, project and host names are replaced with those of the replay.
+        """
         recording = _recording(request)
         return {
             **recording.stack,
@@ -94,7 +103,10 @@ class ReplayDriver(Driver):
         }
 
     def create(self, request: Request, site: Site) -> dict[str, Any]:
-        """Launch the replay server, which waits for :meth:`start`, and write its topology."""
+        """Launch the replay server, write topology.json, and return the cluster's details.
+
+        The server does not accept connections until :meth:`start` is called.
+        """
         recording, nodes, sim = _recording(request), [], None
         host, ports = site.hosts[0], _launch_server(request)
         for name, number in (*recording.node_ids.items(), (recording.sim, None)):
@@ -117,7 +129,10 @@ class ReplayDriver(Driver):
         return self.identify(request, site)
 
     def start(self, request: Request) -> bool:
-        """Start the replay's clock. Raises InfraError if the stack was not created."""
+        """Start playing the recording. Return False if it is already playing.
+
+        Raises InfraError if :meth:`create` has not been called.
+        """
         pidfile = _pidfile(Path(request.runs_dir), request.project)
         state = read_object(pidfile)
         if state is None:
@@ -138,18 +153,22 @@ class ReplayDriver(Driver):
         return window.get("opened_at_once") is True
 
     def recording(self, request: Request) -> Path | None:
-        """Return the unpacked incident."""
+        """Return the directory that contains the unpacked recording."""
         return Path(request.own["bundle_dir"])
 
     def own_baseline(self, request: Request) -> Path | None:
-        """Return the recorded baseline, whatever its age."""
+        """Return the directory of the baseline run that was recorded with the incident, or None.
+
+        Unlike the baseline of a real cluster, a recorded baseline never expires.
+        """
         baseline = request.own["baseline_dir"]
         return None if baseline is None else Path(baseline)
 
     def unbuilt(self, code: Code) -> str | None:
-        """Return an error message unless the build names a known incident.
+        """Return an error message if a build cannot be replayed, otherwise None.
 
-        For a replay, the build command writes a file with an incident id instead of binaries.
+        With the replay driver, the build command does not compile anything. It must instead write
+        the ID of a recorded incident to a file named ``incident``.
         """
         name = _played(code)
         if name is None:
@@ -161,9 +180,9 @@ class ReplayDriver(Driver):
         return None
 
     def recall(self, original: Bundle, inputs: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the extra var that selects the recording for these inputs.
+        """Return ``{"incident": ...}`` to select the recording whose settings match ``inputs``.
 
-        The recording is either the original incident or an experiment on that incident.
+        The candidates are the original incident and the experiments that were recorded for it.
         """
         return {"incident": library.recording_for(PROJECT, original, inputs).bundle}
 

@@ -1,1 +1,1 @@
-"""Statistical tests that evaluate trials with bounded error rates."""
+"""Statistical tests that decide whether a difference between runs is real or only noise."""

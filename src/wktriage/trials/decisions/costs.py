@@ -1,8 +1,11 @@
-"""Decides from pairs of runs whether head is worse than base, better, or the same.
+"""Decides whether a new build (head) is worse than, better than or equal to an old build (base).
 
-Identical builds are reported as worse or better in at most 5 % of comparisons. A regression as
-large as its signal's limit is reported as the same or better in at most 10 %. These rates cover all
-signals and all interim evaluations. ``python -m tools.noise.error_rates`` simulates them.
+The decision has two error bounds. Identical builds are reported as different in at most 5 % of
+comparisons. A regression that just reaches a signal's limit is missed in at most 10 % of
+comparisons.
+
+Both bounds apply to the whole comparison, even though several signals are tested after every pair
+of runs. Run ``python -m tools.noise.error_rates`` to simulate the error rates.
 """
 
 from __future__ import annotations
@@ -73,16 +76,21 @@ _TRIAGE = ("Triage a failed run, and start again with a new --case <id>.",)
 
 
 def variances(pairs: Pairs) -> Noise:
-    """Return the variance of each signal's log ratio, over the pairs in which both runs passed."""
+    """Estimate the run-to-run noise of each signal.
+
+    The noise is the variance of ``log(head / base)`` across the pairs of runs. Pairs that contain a
+    failed run are ignored.
+    """
     logs = {name: sequential.log_ratios(_values(name, _carried(pairs))) for name in LIMITS}
     return {name: Variance.from_sample(each) for name, each in logs.items() if each}
 
 
 def rows(pairs: Pairs, learned: Noise) -> tuple[SignalChange, ...]:
-    """Return for each signal whether head is worse than base, better, the same, or unclear.
+    """Compare the base and head runs, and return one result for each signal.
 
-    ``learned`` is the machine's noise from earlier comparisons. Pairs with a failed run are only
-    used if there are no others.
+    Each result is "worse", "better", "same" or "unclear". ``learned`` contains the variances that
+    earlier comparisons measured on this machine. Pairs that contain a failed run are ignored,
+    unless every pair contains a failed run.
     """
     earlier = noise.widened(learned, variances(pairs))
     shown = _carried(pairs) or pairs
@@ -94,11 +102,15 @@ def rows(pairs: Pairs, learned: Noise) -> tuple[SignalChange, ...]:
 
 
 def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[str]) -> Answer:
-    """Return the result of the pairs of runs that have finished so far.
+    """Return the overall result of a comparison, based on the runs that have finished so far.
 
-    The outcome ``unclear`` means that more pairs are needed. ``compared`` comes from :func:`rows`.
-    ``deciding`` names the signals that determine the result. If ``deciding`` is empty, the result
-    depends only on which runs failed.
+    The outcome "unclear" means that more runs are needed.
+
+    Args:
+        pairs: The finished runs, as ``(base, head)`` tuples.
+        compared: The result for each signal, as returned by :func:`rows`.
+        deciding: The names of the signals that determine the outcome. If there are none, the builds
+            are compared by how many of their runs failed.
     """
     if run := next((run for pair in pairs for run in pair if not run.measured), None):
         what = run.flaw.text if run.flaw else f"has the verdict {run.category.replace('_', ' ')}"
@@ -130,9 +142,10 @@ def answer(pairs: Pairs, compared: Sequence[SignalChange], deciding: Collection[
 
 
 def require_latencies(found: Answer, pairs: Pairs) -> Answer:
-    """Replace a passing answer with "not measured" if the p99 or the delivery time is missing.
+    """Change a passing answer to "not measured" if a required latency was not compared.
 
-    The delivery time is only optional if every run is known to have delivered nothing.
+    The p99 send latency is always required. The delivery time is required unless the runs delivered
+    no messages. Any other answer is returned unchanged.
     """
     carried = _carried(pairs)
     delivers = any(run.values.get("deliveries_per_message") != 0 for p in carried for run in p)
@@ -217,11 +230,12 @@ def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
 
 
 def likeliest_regression(compared: Sequence[SignalChange]) -> SignalChange | None:
-    """Return the undecided signal that most likely got worse; None if none of them rose.
+    """Return the inconclusive signal that is most likely to be a real regression.
 
-    The signal whose call site was seen in the most pairs comes first. Otherwise rises are compared
-    in units of their signals' limits, which follow the usual noise. The variance of a few pairs is
-    too uncertain for that.
+    Only signals that increased are considered. Returns None if there is no such signal.
+
+    The signals are ranked by how many pairs of runs showed a longer wait at the same call site.
+    Ties go to the signal with the largest increase relative to its limit.
     """
 
     def evidence(row: SignalChange) -> tuple[int, float]:

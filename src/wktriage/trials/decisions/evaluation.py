@@ -1,7 +1,8 @@
-"""Evaluates an experiment as supported, refuted or inconclusive.
+"""Decides whether an experiment's hypothesis is supported, refuted or still undecided.
 
-An expectation is supported only if all its parts are. So testing several signals does not raise the
-risk of a false *supported* (intersection-union test, Berger 1982).
+An expected result can consist of several conditions, and every condition must pass its own test.
+Adding conditions therefore does not increase the risk of a false positive. This method is the
+intersection-union test (Berger 1982).
 """
 
 from __future__ import annotations
@@ -36,10 +37,16 @@ def evaluate(
     spent: Sequence[float] = (),
     equal_runs: Sequence[SignalSet] = (),
 ) -> Evaluation:
-    """Decide whether control and treatment runs support the registered expectation, or refute it.
+    """Decide whether the runs of an experiment show the expected result.
 
-    ``spent`` has the significance levels that earlier evaluations used up. ``equal_runs`` are other
-    runs with the control's inputs, which show the noise of this host.
+    Args:
+        registration: The definition of the experiment, including the expected result.
+        control: The signals of each run without the change.
+        treatment: The signals of each run with the change.
+        spent: The significance levels of earlier evaluations of this experiment. They are deducted
+            from the experiment's total alpha.
+        equal_runs: The signals of other runs that had the same inputs as the control. They are used
+            to estimate the host's noise.
     """
     alpha = ranks.next_level(registration.alpha, spent)
     level = ranks.attained(len(control), len(treatment), alpha)
@@ -91,10 +98,13 @@ def compare(
     alpha: float,
     equal_runs: Sequence[float | None] = (),
 ) -> Effect:
-    """Estimate a signal's shift, with its confidence interval, from runs done one after another.
+    """Estimate how much a signal differs between control and treatment runs that ran sequentially.
 
-    Each run gives one value, and ``alpha`` is the significance level. The noise floor comes from
-    ``equal_runs``, other runs with the control's inputs.
+    ``control`` and ``treatment`` contain one value per run. The result includes a confidence
+    interval at the significance level ``alpha``.
+
+    ``equal_runs`` contains values from other runs that had the same inputs as the control. These
+    values show how large a difference can be from noise alone.
     """
     comparison = Effect(
         signal, tuple(control), tuple(treatment), min_effect.relative, min_effect.size
@@ -118,9 +128,11 @@ def within_pairs(
     min_effect: MinEffect,
     alpha: float,
 ) -> Effect:
-    """Estimate a signal's shift, with its confidence interval, from pairs of simultaneous runs.
+    """Estimate how much a signal differs between control and treatment runs that ran in parallel.
 
-    The risk of a wrong interval stays below ``alpha``, even if this is called after every pair.
+    Values at the same index of ``control`` and ``treatment`` form a pair. The result includes a
+    confidence interval at the significance level ``alpha``. The interval remains valid if you call
+    this function again after every new pair.
     """
     effect = Effect(signal, tuple(control), tuple(treatment), min_effect.relative, min_effect.size)
     logs = sequential.log_ratios(zip(control, treatment, strict=True))

@@ -1,7 +1,8 @@
-"""Stores the variance of past comparisons on this machine, so that later ones need fewer runs.
+"""Stores the noise that past comparisons measured, so that later comparisons need fewer runs.
 
-Each comparison saves the variance of its pairs around their own mean, so its builds need not be
-identical. It writes a separate file, so that concurrent commands do not conflict.
+The noise is the variance of ``log(head / base)`` across pairs of runs. A constant difference
+between the builds does not affect this variance, so every comparison can contribute. Each
+comparison writes its own file, which prevents conflicts between concurrent commands.
 """
 
 from __future__ import annotations
@@ -38,7 +39,7 @@ SIMILAR_RATE_FACTOR = 2.0
 
 
 class NoiseSample(msgspec.Struct, frozen=True):
-    """The noise of one comparison, at ``rate`` messages per second."""
+    """The variances that one comparison measured, and its load in messages per second."""
 
     rate: float
     variances: dict[str, Variance]
@@ -46,9 +47,12 @@ class NoiseSample(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class Memory:
-    """A directory with the run-to-run noise of past comparisons on one machine and setup.
+    """An on-disk store of the run-to-run noise that comparisons measured on one machine.
 
-    ``name`` is the file of the current comparison, and ``rate`` its messages per second.
+    Attributes:
+        directory: The directory that contains one file per comparison.
+        name: The file name for the current comparison.
+        rate: The load of the current comparison, in messages per second.
     """
 
     directory: Path
@@ -57,9 +61,17 @@ class Memory:
 
     @classmethod
     def for_comparison(cls, root: Path, first: Bundle, rate: float, *setup: object) -> Memory:
-        """Return the store of past noise for the machine of the run ``first``. Raises UsageError.
+        """Return the noise store for the machine on which a comparison runs.
 
-        ``setup`` is whatever else the noise depends on, such as the length of the window.
+        Args:
+            root: The parent directory of all noise stores.
+            first: The first run of the comparison. Its fingerprint identifies the machine.
+            rate: The load in messages per second.
+            *setup: Other values that affect the noise, such as the window length. Each combination
+                of values gets a separate store.
+
+        Raises:
+            UsageError: The run has no fingerprint.
         """
         document = fingerprint_of(first)
         machine = [document["inputs"].get(name) for name in ("driver", "hosts", "mode")]
@@ -82,7 +94,7 @@ class Memory:
         return learned(samples)
 
     def remember(self, variances: Noise) -> None:
-        """Save this comparison's variances for later ones. A failure to write is ignored."""
+        """Save the variances of the current comparison for later use. Write errors are ignored."""
         with suppress(OSError, TriageError):
             private_files.directory(self.directory)
             data = msgspec.json.encode(NoiseSample(self.rate, dict(variances)))
@@ -108,10 +120,9 @@ def learned(samples: Sequence[Noise]) -> Noise:
 
 
 def is_known(noise: Noise, names: Iterable[str]) -> bool:
-    """Return whether the noise of every named signal was measured with enough pairs of runs.
+    """Return whether enough runs have been measured to know the noise of every named signal.
 
-    The degrees of freedom are capped at ``TRUSTED_DEGREES``. Once they reach that cap, measuring
-    more pairs does not shorten later comparisons.
+    Each signal's variance must have at least ``TRUSTED_DEGREES`` degrees of freedom.
     """
     return all(name in noise and noise[name].degrees >= TRUSTED_DEGREES for name in names)
 

@@ -1,9 +1,12 @@
-"""Exact tests for two sides that ran in turn, with a few runs each. Each run counts as one value.
+"""Exact statistical tests for comparing a few control runs with a few treatment runs.
 
-The confidence interval inverts the Mann-Whitney test: its ends are order statistics of all pairwise
-differences (Hollander, Wolfe & Chicken, *Nonparametric Statistical Methods*).
+The tests are for runs that took place one after another. Each run contributes one value.
 
-For example, with four runs a side, the treatment is 10 higher, and at least 7 with 95 % confidence:
+The confidence interval is derived from the Mann-Whitney test. Its bounds are taken from the sorted
+differences between all treatment and control values (Hollander, Wolfe & Chicken, *Nonparametric
+Statistical Methods*).
+
+In this example, the treatment is higher by 10, and the 95 % confidence interval is 7 to 13:
 
 >>> interval([100, 101, 102, 103], [110, 111, 112, 113], alpha=0.05)
 (10.0, 7, 13)
@@ -29,10 +32,11 @@ NOISE_DRAWS = 2000
 def interval(
     control: Sequence[float], treatment: Sequence[float], alpha: float
 ) -> tuple[float, float | None, float | None]:
-    """Return the shift from control to treatment, and the ends of its confidence interval.
+    """Estimate how much higher the treatment values are than the control values.
 
-    The shift is the median pairwise difference. The confidence level is at least ``1 - alpha``;
-    with too few runs for that, the ends are None.
+    Returns ``(shift, low, high)``. The shift is the median of all pairwise differences. ``low`` and
+    ``high`` bound its confidence interval, which has a level of at least ``1 - alpha``. Both bounds
+    are None if there are too few values.
     """
     differences = sorted(after - before for after in treatment for before in control)
     left_out = bisect_right(_risks(len(control), len(treatment)), alpha) - 1
@@ -42,10 +46,11 @@ def interval(
 
 
 def mann_whitney(controls: int, treatments: int) -> list[float]:
-    """Return the two-sided p-value of the Mann-Whitney test for each U up to the middle.
+    """Return a table of two-sided Mann-Whitney p-values for the given sample sizes.
 
-    U counts the pairs in which the control has the larger value. The number of orders with a given
-    U is a coefficient of the Gaussian binomial.
+    The list is indexed by the statistic U, which is the number of (control, treatment) pairs in
+    which the control value is larger. The distribution of U is symmetric, so the list covers only
+    the lower half. The exact probabilities come from Gaussian binomial coefficients.
     """
     orders = [1] + [0] * (controls * treatments)
     for n in range(1, controls + 1):
@@ -62,15 +67,20 @@ _risks = cache(mann_whitney)
 
 
 def attained(controls: int, treatments: int, alpha: float) -> float:
-    """Return the actual significance level of a test with this many runs, at most ``alpha``.
+    """Return the significance level that a Mann-Whitney test really has with these sample sizes.
 
-    It is 0 if there are too few runs to decide anything.
+    Small samples allow only a few distinct p-values. The result is the largest possible p-value
+    that does not exceed ``alpha``. The result is 0 if the samples are too small to ever be
+    significant.
     """
     return max((risk for risk in _risks(controls, treatments) if risk <= alpha), default=0.0)
 
 
 def fisher(control: tuple[int, int], treatment: tuple[int, int]) -> float:
-    """Return the two-sided p-value of Fisher's exact test; a side is (positive runs, all runs)."""
+    """Return the two-sided p-value of Fisher's exact test.
+
+    Each argument is a tuple of the number of positive runs and the total number of runs.
+    """
     (shown, runs), (others, other_runs) = control, treatment
     both = shown + others
     tables = [math.comb(runs, n) * math.comb(other_runs, both - n) for n in range(both + 1)]
@@ -78,10 +88,14 @@ def fisher(control: tuple[int, int], treatment: tuple[int, int]) -> float:
 
 
 def next_level(alpha: float, spent: Sequence[float]) -> float:
-    """Return how much of alpha the next evaluation may spend, after what earlier ones ``spent``.
+    """Return the significance level for the next evaluation of an experiment.
 
-    The planned evaluation gets two thirds, each extension half of the rest. So the sum, and with it
-    the overall risk (Bonferroni), stays below alpha (alpha spending: Lan & DeMets 1983).
+    ``alpha`` is the budget for all evaluations together, and ``spent`` lists the levels that
+    earlier evaluations used. The first evaluation gets two thirds of the budget. Each later
+    evaluation gets half of the remainder.
+
+    The total risk of a false positive therefore stays below ``alpha``. This method is called alpha
+    spending (Lan & DeMets 1983).
     """
     return max(0.0, alpha - sum(spent)) / 2 if any(spent) else alpha * PLANNED_ALPHA_SHARE
 
@@ -93,11 +107,13 @@ def more_pairs(
     *,
     counted: bool = False,
 ) -> int | None:
-    """Return how many more pairs of runs would decide with 80 % power; None if 36 are not enough.
+    """Estimate how many more pairs of runs give an 80 % chance of a conclusive result.
 
-    This is simulated with further runs. ``counted`` values (0 or 1 per run) are drawn from the runs
-    of the same side, others from normal distributions with each side's median and the pooled
-    standard deviation.
+    The function appends simulated values to both samples and calls ``decides`` to ask whether the
+    result is conclusive. Returns None if 36 more pairs would not be enough.
+
+    By default, the simulated values are normally distributed around the median of each sample. Pass
+    ``counted=True`` if every value is 0 or 1. The values are then resampled from the existing runs.
     """
     # One run per side is enough to draw from, but has no variance.
     deviation = 0.0 if counted else math.sqrt((variance(control) + variance(treatment)) / 2)
@@ -123,9 +139,11 @@ def more_pairs(
 
 
 def noise_floor(equal_runs: Sequence[float], repeats: int) -> float | None:
-    """Return the 95th percentile of the shift between two equal sides with ``repeats`` runs each.
+    """Estimate how large a difference between two groups of runs can be from noise alone.
 
-    None with fewer than ``2 * repeats`` runs.
+    ``equal_runs`` contains values from runs with identical inputs. The function repeatedly draws
+    two random groups of size ``repeats``, and returns the 95th percentile of their difference.
+    Returns None if there are too few values to fill both groups.
     """
     if len(equal_runs) < 2 * repeats:
         return None

@@ -48,7 +48,10 @@ class Variance(NamedTuple):
 
     @classmethod
     def from_sample(cls, logs: Sequence[float]) -> Variance:
-        """Return the sample variance, with n - 1 degrees of freedom; empty below two values."""
+        """Return the sample variance of n values, which has n - 1 degrees of freedom.
+
+        With fewer than two values, both the variance and the degrees of freedom are 0.
+        """
         if len(logs) < 2:
             return cls()
         mean = math.fsum(logs) / len(logs)
@@ -66,7 +69,11 @@ UNKNOWN = Variance()
 
 
 def log_ratios(pairs: Iterable[tuple[float | None, float | None]]) -> list[float]:
-    """Return the logarithm of treatment over control, for the pairs in which both are known."""
+    """Return ``log(treatment / control)`` for each ``(control, treatment)`` pair.
+
+    A pair is skipped if a value is None or the control is 0. Ratios are clamped to the range from
+    0.01 to 100.
+    """
     ratios = (after / before for before, after in pairs if before and after is not None)
     return [math.log(min(max(ratio, 1 / LARGEST_RATIO), LARGEST_RATIO)) for ratio in ratios]
 
@@ -74,12 +81,19 @@ def log_ratios(pairs: Iterable[tuple[float | None, float | None]]) -> list[float
 def interval(
     logs: Sequence[float], alpha: float, earlier: Variance = UNKNOWN
 ) -> tuple[float, float | None, float | None]:
-    """Return the mean relative change (0.1 is 10 % more), and its lower and upper bound.
+    """Estimate the relative change between two builds, with a confidence interval.
 
-    ``logs`` has the log ratio of each pair, and ``earlier`` the variance from other comparisons.
-    With probability ``1 - alpha``, the true change is within the bounds after every number of
-    pairs. They are None while there are too few. One pair is never enough: the difference might
-    come from which of the two clusters a build ran on.
+    The interval remains valid if you recompute it after every new pair of runs.
+
+    Args:
+        logs: The value of ``log(treatment / control)`` for each pair of runs.
+        alpha: The accepted probability that the interval ever excludes the true change.
+        earlier: The variance that earlier comparisons measured on the same machine.
+
+    Returns:
+        A tuple ``(change, low, high)``, in which 0.1 means an increase of 10 %. The bounds are None
+            if there are too few pairs. At least two pairs are needed, so that each build has run on
+            both clusters.
     """
     count = len(logs)
     mean = math.fsum(logs) / count

@@ -1,14 +1,19 @@
-"""Uses the traced messages within each pair of runs to find a latency regression in few pairs.
+"""Detects a latency regression early by comparing the wait times at individual call sites.
 
-The total latency of equal builds differs by about 10 % between two clusters, so a test of totals
-needs five pairs or more. The wait at one call site is far less noisy. However, the messages of a
-run are not independent, and each cluster places its leaders differently. So a pair only gives one
-vote for a call site, however many messages it has, and other pairs must repeat that vote.
+Total latency varies by about 10 % between two clusters that run the same build. Comparing total
+latencies therefore takes at least five pairs of runs. The wait time at a single call site is much
+less noisy, so fewer pairs are enough.
 
-This is a sequential binomial test. If a pair of equal builds votes for any call site with a
-probability p of at most ``FALSE_VOTE_RATE``, the worst case is that it is always the same one. That
-call site gets two of three votes with a probability of about 3p², or 0.73 %. Majorities after more
-pairs add 0.04 %. ``python -m tools.noise.false_votes`` measures p on real runs.
+A pair of runs *votes* for a call site if the new build (head) waits longer there than the old
+build. A pair has only one vote per call site, because the messages within a run are not
+statistically independent. A call site is confirmed when it has at least two votes and a majority of
+the pairs.
+
+The voting is a sequential binomial test. Let p be the probability that a pair of identical builds
+casts a false vote. We assume that p is at most ``FALSE_VOTE_RATE``. In the worst case, all false
+votes go to the same call site. That call site then gets two of three votes with a probability of
+about 3p², or 0.73 %. Later pairs add 0.04 %. Run ``python -m tools.noise.false_votes`` to measure p
+on real runs.
 
 For example, head sleeps for 5 ms in the first and third of three pairs:
 
@@ -48,9 +53,10 @@ messages, and a wait must affect 1 % of them to change the p99."""
 
 
 def within_pair(base: Traced, head: Traced) -> tuple[WaitChange, ...]:
-    """Return the call sites at which one side of a pair waits longer, the likely cause first.
+    """Compare the traces of two runs, and return the call sites whose wait time differs.
 
-    The result is empty if the traces can't be compared.
+    A positive difference means that the head run waits longer. The result is empty if the traces
+    cannot be compared.
     """
     found = []
     for journey, (before, now) in TracedPair(head, base).compared.items():
@@ -121,10 +127,14 @@ def _position(costs: PathCosts, place: PathPlace) -> str:
 
 
 def leading(signal: str, pairs: Sequence[Sequence[WaitChange]]) -> Suspect | None:
-    """Return the call site that the most pairs blame for a rise of a latency; None if none does.
+    """Return the call site that most often explains a latency increase, or None if there is none.
 
-    ``pairs`` has the result of :func:`within_pair` for each pair. A pair in which base waits longer
-    cancels a vote. The sides swap clusters, so a wait that belongs to one cluster cancels itself.
+    ``signal`` names the latency. ``pairs`` contains the result of :func:`within_pair` for each pair
+    of runs.
+
+    A call site gains a vote for each pair in which the head build waited longer there. It loses a
+    vote for each pair in which the base build waited longer. The builds swap clusters after each
+    pair, so the votes cancel out if one cluster is simply slower.
     """
     by_pair = [{wait.function: wait for wait in pair if wait.signal == signal} for pair in pairs]
     changes = [wait for pair in by_pair for wait in pair.values()]

@@ -59,10 +59,18 @@ accepts any kind.
 
 
 def suspect(verdict: Verdict, function: str | None) -> CodeLocation | None:
-    """Return the call site to test: the verdict's cause, or the ``function`` that the user named.
+    """Choose the call site that an investigation should test.
 
-    Raises UsageError if the verdict doesn't list that function, or if the run failed and the
-    function is neither its cause nor a finding.
+    By default, the call site that the verdict blames is chosen. Pass a function name as
+    ``function`` to choose the call site in that function instead.
+
+    Returns:
+        The call site. The result is None if the verdict blames no call site, or if a more basic
+            problem must be fixed before the code is examined.
+
+    Raises:
+        UsageError: The verdict does not list the named function, or the run failed and the function
+            is neither the cause of the failure nor a finding.
     """
     sites = verdict["code_locations"]
     first = hard_stops.before_code(verdict["hard_stops"])
@@ -138,9 +146,12 @@ def _governing(control: Bundle, component: str) -> tuple[str, ...]:
 
 
 def step(case: Case, test: CallSiteTest, bench: Bench) -> Plan | CallSiteTest:
-    """Return the next trial of a case's test, or the test with its outcome.
+    """Plan the next light-load run for a suspected call site, or finish the test.
 
-    Raises TamperedError for a bundle that was replaced or edited.
+    While runs are missing, the result is the ``Plan`` of the next run. After the last run, the
+    result is a copy of ``test`` that includes the outcome. The outcome is also saved in the case.
+
+    Raises TamperedError if the files of an earlier run were replaced or edited.
     """
     if test.outcome is not None:
         return test
@@ -165,9 +176,10 @@ def step(case: Case, test: CallSiteTest, bench: Bench) -> Plan | CallSiteTest:
 
 
 def supporting(case: Case) -> list[Run]:
-    """Return the runs that must be valid for the test of a call site to count.
+    """Return the light-load runs that must be valid before the test result is accepted.
 
-    A run is left out if it failed in the same way as the run under investigation.
+    Runs that failed in the same way as the original run are omitted, because reproducing that
+    failure is an expected result.
     """
     invalid_reason = validity.why_invalid(case.verdict)
     again = (
@@ -190,10 +202,13 @@ def _share(site: CodeLocation, run: Run, bench: Bench) -> float | None:
 
 
 def share_of(site: CodeLocation, bundle: Bundle) -> float | None:
-    """Return the share of a call site's function in another run; None if that lacks such profiles.
+    """Measure how expensive the function at a call site is in the given bundle.
 
-    All kinds of wait are treated as one. At a light load, the contention for a lock may disappear
-    while its holder is still slow.
+    The result is the function's share of the profiled cost, from 0 to 1. The result is None if the
+    bundle has no measurement of that kind of cost.
+
+    If the call site is a wait, any kind of wait in the same function matches. For example, lock
+    contention can disappear at a light load although the function still sleeps.
     """
     found = detectors.find(bundle, signals.compute(bundle))
     # The call site may have been found in samples or on the critical path, so both are searched.

@@ -1,6 +1,7 @@
-"""Compares two commits pair by pair, until the answer is clear.
+"""Compares two commits by running both of them repeatedly until the result is clear.
 
-Each pair has new clusters, since windows of one cluster are not independent.
+Every run starts a new cluster, because repeated measurements of the same cluster are not
+statistically independent.
 """
 
 from __future__ import annotations
@@ -67,12 +68,14 @@ class Options(search.ComparisonOptions, frozen=True):
 class Question:
     """The criteria for comparing two commits.
 
-    ``run`` holds the extra vars that both sides share. ``fewest`` is the minimum number of pairs of
-    runs.
-
-    Normally the signals named in ``signals`` decide the result. If ``expect`` holds a predicate,
-    the commits run at the full load, and the result depends only on which runs meet the predicate.
-    If ``all_latencies`` is true, head passes only if the p99 and the delivery time were compared.
+    Attributes:
+        run: The Ansible extra vars that the runs of both commits share.
+        expect: An optional condition, such as "send_errors == 0". If set, the commits run at full
+            load and are compared only by whether their runs meet the condition.
+        signals: The names of the measurements to compare if no condition is set.
+        fewest: The minimum number of runs of each commit.
+        all_latencies: Whether a passing result requires measurements of both the p99 latency and
+            the delivery time.
     """
 
     run: Mapping[str, Any]
@@ -83,16 +86,23 @@ class Question:
 
     @property
     def values(self) -> dict[str, Any]:
-        """The extra vars with the defaults of a comparison."""
+        """The Ansible extra vars for each run.
+
+        Unless ``expect`` is set, the runs default to a 20-second window on a clean cluster.
+        """
         return dict(self.run) if self.expect else {**WINDOW, **self.run}
 
 
 def step(
     case: Case, commits: tuple[str, str], question: Question, options: Options, bench: Bench
 ) -> Plan | Comparison:
-    """Return the next trial of a comparison of base and head, or the finished comparison.
+    """Advance the comparison of two commits by one step.
 
-    Raises BuildError, and UsageError for runs that this stack can't do.
+    ``commits`` is the tuple ``(base, head)``. Returns a ``Plan`` if more runs are needed.
+    Otherwise, returns the finished ``Comparison``.
+
+    Raises BuildError if a commit does not build, and UsageError if the stack does not support the
+    requested runs.
     """
     current = case.compared(comparison_series(*commits, question.expect))
     current = current or _begin(case, commits, question, options, bench)

@@ -1,4 +1,4 @@
-"""An experiment: registers a hypothesis, plans the runs of both sides, and evaluates them."""
+"""Registers an experiment, plans its control and treatment runs, and evaluates the results."""
 
 from __future__ import annotations
 
@@ -37,15 +37,24 @@ MOST_EQUAL_RUNS = 24
 
 
 def open_bundle(name: str, runs_dir: Path) -> Bundle:
-    """Open the run that a user named, in a place that a case can refer to. Raises UsageError."""
+    """Open the bundle of the run that the user named.
+
+    An archive is unpacked into the user's cache, so that its files remain available to later
+    commands. Raises UsageError if the run is not found or cannot be read.
+    """
     return Bundle.open(permanent_directory(run_path(name, runs_dir)))
 
 
 def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration, int]:
-    """Check an experiment without writing anything.
+    """Validate the options of an experiment without writing any files.
 
-    Returns its case, its registration, and its number if it is registered already, else 0. Raises
-    UsageError with all reasons to refuse it.
+    Returns:
+        A tuple ``(case, registration, number)``. ``case`` is None if no case exists yet.
+            ``registration`` defines the experiment. ``number`` is the experiment's position in the
+            case, starting at 1, or 0 if the experiment is new.
+
+    Raises:
+        UsageError: The experiment is not allowed. The message lists all reasons.
     """
     if options.control is None:
         raise UsageError(
@@ -79,7 +88,10 @@ def validated(options: Options, bench: Bench) -> tuple[Case | None, Registration
 
 
 def digest(registration: Registration, bench: Bench) -> str:
-    """Return the hash of the inputs of an experiment's runs on this stack. Raises UsageError."""
+    """Return a hash of the inputs that an experiment's runs would have on the current stack.
+
+    Raises UsageError if the stack cannot run the experiment.
+    """
     control = registration.control.open(bench.runs_dir)
     values = bench.request(control, fingerprint_of(control)["inputs"], registration.duration)
     built = registration.variable.kind != "code" and codes.CODE not in values
@@ -87,9 +99,10 @@ def digest(registration: Registration, bench: Bench) -> str:
 
 
 def register(options: Options, bench: Bench) -> tuple[Case, int]:
-    """Find or register an experiment; return its case and number.
+    """Save an experiment in a case, and return the case and the experiment's number.
 
-    Raises UsageError like :func:`validated`, and BuildError for code that can't be built.
+    If an identical experiment already exists, that experiment is reused. Raises UsageError if the
+    experiment is not allowed, and BuildError if the code under test does not build.
     """
     case, registration, number = validated(options, bench)
     if case is not None and number:
@@ -109,9 +122,10 @@ def register(options: Options, bench: Bench) -> tuple[Case, int]:
 
 
 def step(case: Case, number: int, bench: Bench) -> Plan | Experiment:
-    """Return the next trial of an experiment, or the experiment once it has ended.
+    """Advance the experiment with the given number by one step.
 
-    Raises TamperedError for a bundle that was replaced or edited.
+    Returns a ``Plan`` if more runs are needed. Otherwise, returns the finished ``Experiment`` with
+    its result. Raises TamperedError if the files of an earlier run were replaced or edited.
     """
     experiment, series = case.experiments[number - 1], _series(case, number)
     if experiment.stopped or experiment.final_evaluation:
@@ -206,7 +220,11 @@ def _evaluation(experiment: Experiment, series: Series, bench: Bench) -> Evaluat
 
 
 def supporting(series: Series) -> list[Run]:
-    """Return the runs that must be valid. Control runs may fail, but must not lack evidence."""
+    """Return the runs to check for validity before an experiment's result is accepted.
+
+    All treatment runs are included. Control runs are expected to fail, so a control run is included
+    only if it lacks evidence.
+    """
     blind = (run for run in series.counted_runs(Side.CONTROL) if run.lacks_evidence)
     return [*series.counted_runs(Side.TREATMENT), *blind]
 

@@ -1,4 +1,8 @@
-"""Builds the registration of an experiment, from the user's options or the verdict's proposal."""
+"""Defines an experiment from the user's options, or from the proposal in a verdict.
+
+The definition is called a registration. It fixes the change and the expected result before any run
+starts.
+"""
 
 from __future__ import annotations
 
@@ -40,7 +44,7 @@ Seed = Annotated[
 
 
 class Options(search.ComparisonOptions, frozen=True):
-    """What defines an experiment; docs/how-to/experiments.md explains it."""
+    """The options that define an experiment. See docs/how-to/experiments.md for details."""
 
     FIXED = RECORDED - {"duration"}
 
@@ -71,9 +75,12 @@ class Options(search.ComparisonOptions, frozen=True):
 
 
 def registration_of(options: Options, bench: Bench, control: Control) -> Registration:
-    """Return the registration of the requested experiment.
+    """Create the definition of an experiment from the user's options.
 
-    Raises UsageError for invalid options, and for a proposal that only a person can carry out.
+    The definition includes the variable to change, the expected result and the number of runs.
+
+    Raises UsageError if the options are invalid, or if they select a proposed experiment that
+    requires a manual step.
     """
     verdict, inputs = control.verdict, control.fingerprint["inputs"]
     proposal = verdict["next_experiment"]

@@ -1,25 +1,32 @@
-"""Finds a cluster's capacity: the highest message rate that keeps the clients' p99 within a limit.
+"""Finds the highest message rate at which a cluster keeps its p99 latency within a limit.
 
-This is a bracketing search, like the throughput test of RFC 2544: raise the rate until it fails,
-then bisect. The answer is a bracket, with a *lower end* that passed and an *upper end* that failed.
-A run has short *steps* at changing rates, which ``wkload/steps.py`` chooses, and then one longer
-*window* at a fixed rate, with profiles and a verdict. Two runs are usually enough:
+The search works like the throughput test of RFC 2544. It raises the rate until the cluster fails,
+and then bisects. The result is a range. The cluster passed at the lower end of the range and failed
+at the upper end.
 
-1. The first finds the region of the limit. Its window is just below that.
-2. The second confirms both ends on a *clean* cluster, since overloads may have harmed the first.
-   Its window is at the upper end, so that the profiles show the bottleneck.
+Each run begins with short *steps* at different rates, which ``wkload/steps.py`` chooses. The run
+ends with a longer *window* at a fixed rate. Only the window is profiled and gets a verdict.
+
+Two runs are usually enough:
+
+1. The first run finds the approximate capacity. Its window uses a slightly lower rate.
+2. The second run confirms both ends of the range. It uses a new cluster, because overloading may
+   have damaged the first cluster. Its window uses the failing rate, so that the profiles show the
+   bottleneck.
 
 For example, with a limit of 200 ms:
 
     run 1   messages/s   100    200    400    283    100   window at 214
             p99 in ms     40    100    900    400     40   passes
     run 2   messages/s   214    265                        window at 265
-            p99 in ms    130    310                        fails: the bracket is 214 to 265
+            p99 in ms    130    310                        fails: the range is 214 to 265
 
-If the upper end passes in its window, further runs try higher rates, up to ``MOST_RUNS`` in all.
-Profiling costs capacity, so a window that is merely too slow does not count against a rate that a
-step has passed. A window with errors or a crash always fails, and voids all passed steps from its
-rate upwards. ``case/capacity.py`` computes the bracket from the points that count.
+If the second window passes, further runs try higher rates. A search has at most ``MOST_RUNS`` runs.
+
+Profiling slows the cluster down. A slow window is therefore ignored if a step passed at the same
+rate. A window with errors or a crash is never ignored. Such a window also invalidates the steps
+that passed at the same or a higher rate. ``case/capacity.py`` computes the range from the remaining
+measurements.
 """
 
 from __future__ import annotations
@@ -78,10 +85,15 @@ CLIENT = "client_bottleneck"
 
 @dataclass(frozen=True)
 class Measurements:
-    """All that a capacity search has measured so far.
+    """The results that a capacity search has collected so far.
 
-    ``passing`` and ``failing`` are the runs that were profiled below and above the limit, if any.
-    ``foreign`` is the share of a host's CPU that other programs used in the first run.
+    Attributes:
+        capacity: The tested message rates and their results.
+        bundles: A mapping from bundle ids to the bundles of the search's runs.
+        first: A reference to the first run.
+        passing: The run that was profiled below the cluster's capacity, or None.
+        failing: The run that was profiled above the cluster's capacity, or None.
+        background: The fraction of a host's CPU that other programs used during the first run.
     """
 
     capacity: Capacity
@@ -94,10 +106,14 @@ class Measurements:
 
 @dataclass(frozen=True)
 class RateSearch:
-    """A search for the highest message rate at which the clients' p99 stays within a limit.
+    """A search for the highest message rate at which the p99 latency stays within a limit.
 
-    ``run`` has the Ansible extra vars of its runs, ``p99`` is the limit as text such as "200ms",
-    and ``max_rate`` the most messages per second to try.
+    Attributes:
+        bench: The environment in which the runs take place.
+        run: The Ansible extra vars that all runs share.
+        p99: The latency limit, such as "200ms". Latency is measured at the clients.
+        max_rate: The highest rate to try, in messages per second.
+        foreign_load: The fraction of the CPU that other programs are allowed to use.
     """
 
     bench: Bench
@@ -108,7 +124,7 @@ class RateSearch:
 
     @property
     def limit(self) -> float:
-        """The limit for the p99 in seconds. Raises UsageError."""
+        """The p99 latency limit in seconds. Raises UsageError if ``p99`` is not a duration."""
         if not (seconds := parse_duration(self.p99)):
             raise UsageError(
                 f"p99={self.p99} is invalid. It must be a duration such as 200ms or 1.5s."
@@ -117,19 +133,26 @@ class RateSearch:
 
     @property
     def asked(self) -> dict[str, Any]:
-        """The latency limit and the highest rate, by which a saved search is recognised again."""
+        """A dict with the latency limit (``p99``) and the highest rate to try (``max_rate``).
+
+        A saved search is resumed only if both values match.
+        """
         return {"p99": self.limit, "max_rate": self.max_rate}
 
     @property
     def inputs(self) -> str:
-        """A hash of the runs' inputs, such as workload and build. Raises UsageError."""
+        """A hash of the workload, the build and the other inputs of the runs.
+
+        Raises UsageError if an option is invalid.
+        """
         return self.bench.digest(self._first_run(), built=self.run.get(codes.CODE) is None)
 
     def check(self) -> None:
         """Raise UsageError if the capacity search cannot run with this cluster and these options.
 
-        The search overloads the cluster, so it refuses an attached cluster. It also refuses a
-        ``max_rate`` that a required baseline run would exceed.
+        The search overloads the cluster, so it only works on a cluster that wktriage starts itself.
+        If a baseline run is required first, ``max_rate`` must be at least the baseline's message
+        rate.
         """
         if drivers.named(self.bench.driver).attached:
             raise UsageError(
@@ -291,9 +314,10 @@ def _plan(title: str, values: dict[str, Any], rules: Rules) -> Plan:
 
 
 def supporting(runs: Sequence[Run]) -> Sequence[Run]:
-    """Return the runs that a reported capacity rests on: those without errors or crashes.
+    """Return the runs that a reported capacity is based on.
 
-    If no run is valid, all runs are returned, so that the answer is rejected.
+    Invalid runs, such as runs with errors or crashes, are normally omitted. If every run is
+    invalid, they are all returned so that the caller's validity check rejects the result.
     """
     return [run for run in runs if run.flaw is None] or runs
 
@@ -355,7 +379,7 @@ class _RecordedStep(msgspec.Struct):
 
 
 def _met(verdict: Verdict) -> bool | None:
-    """Return whether a run met its criteria; None if one is unknown, and none was missed."""
+    """Return whether a run met all its success criteria, or None if that is unknown."""
     results = [criterion["met"] for criterion in verdict["scenario"]["success_criteria"]]
     if False in results:
         return False
@@ -410,7 +434,10 @@ def _step_points(bundle: Bundle, *, clean: bool) -> tuple[list[RatePoint], bool 
 
 
 def with_stages(result: Measurements) -> Capacity:
-    """Return the measurements with the latency breakdown of each step, which takes a while."""
+    """Return the capacity measurements with a latency breakdown added to each load step.
+
+    This function is slow, because it parses the metrics that were scraped around every step.
+    """
     points = (
         replace(point, stages=_stages(result.bundles[point.bundle_id], point))
         if point.step

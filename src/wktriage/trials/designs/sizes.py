@@ -1,4 +1,8 @@
-"""Fits the costs of one build at several sizes, and tests the fit's prediction at a larger size."""
+"""Measures how the costs of a build grow with the workload size, such as the number of users.
+
+The build runs at several sizes, and a growth curve is fitted to each cost. A later run at a larger
+size tests whether the curve predicts the cost correctly.
+"""
 
 from __future__ import annotations
 
@@ -47,13 +51,17 @@ Values = Callable[[dict[str, Any]], dict[str, Any]]
 
 @dataclass(frozen=True)
 class Ladder:
-    """Plans the runs of one build at growing cluster sizes, for a fit of its costs.
+    """Plans a sequence of runs at increasing workload sizes, to measure how costs grow.
 
-    If the cluster cannot sustain the load at a ``planned`` size, smaller sizes are tried. To repeat
-    an earlier fit without such substitutes, pass its sizes as ``exactly``.
-
-    If ``together`` is true, the two smallest sizes run in parallel. ``name`` is the prefix of the
-    series ids in the case.
+    Attributes:
+        case: The case that records the runs.
+        bench: The environment in which the runs take place.
+        name: The prefix of the ids under which the case records the runs.
+        along: The quantity to increase, such as "users".
+        planned: The sizes to run. If the cluster fails at one size, smaller sizes may be tried.
+        values: A function that adds the stack and build options to the extra vars of a run.
+        exactly: Sizes that replace the planned sizes. If set, no other size is ever tried.
+        together: Whether the two smallest sizes run in parallel.
     """
 
     case: Case
@@ -73,7 +81,10 @@ class Ladder:
         return f"{self.name}/together"
 
     def run(self, size: int, *, short: bool = False) -> Run | None:
-        """Return the finished run at a size, or None."""
+        """Return the run with the given workload size, or None if no such run has finished.
+
+        Pass ``short=True`` to get the additional run that has a shorter measurement window.
+        """
         series = self.case.document.series
         paired = dict(zip(self.planned, series(self._pair).runs, strict=False))
         if size in paired and not short:
@@ -81,18 +92,25 @@ class Ladder:
         return next(iter(series(self._series(size, short=short)).runs), None)
 
     def fitted(self, sizes: Sequence[int]) -> list[Run]:
-        """Return the finished runs at these sizes, and any short run at the largest."""
+        """Return the finished runs for the given workload sizes.
+
+        If the largest size also had a run with a short window, that run is appended to the list.
+        """
         return list(filter(None, (*map(self.run, sizes), self.run(sizes[-1], short=True))))
 
     def _open(self, run: Run) -> Bundle:
         return run.bundle.unchanged(self.bench.runs_dir)
 
     def step(self) -> Plan | Answer | tuple[Runs, list[str]]:
-        """Return the plan of the next run, or an ``Answer`` if too few sizes handled their load.
+        """Plan the run at the next workload size, or return the results if all runs are done.
 
-        Once all runs are done, return them, with a sentence about each size that failed.
+        Returns:
+            A ``Plan`` if another run is needed, or an ``Answer`` if too few runs are usable.
+                Otherwise, a tuple of the usable runs and a list of messages that explain why other
+                sizes failed.
 
-        Raises TamperedError for a bundle that was replaced or edited.
+        Raises:
+            TamperedError: The files of an earlier run were replaced or edited.
         """
         if self.together and (plan := self._side_by_side()):
             return plan
@@ -188,9 +206,10 @@ class Ladder:
 
 
 def why_unusable(bundle: Bundle) -> str | None:
-    """Return why a run cannot be used for a fit, or None if the run is usable.
+    """Return the reason why a run cannot be used to fit a growth curve, or None if it can.
 
-    The text is worded to follow an opening such as "With 1000 users,".
+    The reason is the second half of a sentence. The caller adds a prefix such as "With 1000
+    users,".
     """
     verdict = cached_verdict(bundle.root)
     if (short := scaling.shortfall(bundle) or _undelivered(bundle, verdict)) is None:
@@ -228,9 +247,11 @@ def _had_room(bundle: Bundle) -> bool:
 
 
 def like_control(growth: Growth, bench: Bench, changed: Mapping[str, Any] | None = None) -> Values:
-    """Return a function that adds the inputs of an earlier fit to the extra vars of one size.
+    """Return a function that configures new runs to match an earlier growth measurement.
 
-    So a new run is comparable with the fit's runs. ``changed`` overrides some of these inputs.
+    The function takes the extra vars for one workload size. It adds the other settings of the
+    earlier runs, so that the results are comparable. Use ``changed`` to override some of those
+    settings, such as the git revision.
     """
     control = growth.control.unchanged(bench.runs_dir)
     inputs = {**fingerprint_of(control)["inputs"], **(changed or {})}
@@ -238,7 +259,11 @@ def like_control(growth: Growth, bench: Bench, changed: Mapping[str, Any] | None
 
 
 def finding(growth: Growth, function: str | None) -> GrowthEntry:
-    """Return the first finding, or the one that the user named. Raises UsageError without one."""
+    """Select one of the costs that were found to grow too fast.
+
+    Returns the first finding whose function name or label contains the text in ``function``. If
+    ``function`` is None, any finding matches. Raises UsageError if there is no match.
+    """
     findings = growth.fit.findings
     for cost in findings:
         if (function or "") in cost.function + cost.label:
@@ -250,17 +275,23 @@ def finding(growth: Growth, function: str | None) -> GrowthEntry:
 
 
 def digest(bench: Bench, run: Mapping[str, Any], along: str, planned: Sequence[int]) -> str:
-    """Return the hash of the inputs of runs at these sizes. Raises UsageError if one can't run."""
+    """Return one hash that covers the inputs of the runs at all planned workload sizes.
+
+    Raises UsageError if the options are invalid for any of the sizes.
+    """
     built = not {codes.CODE, codes.COMMAND} & set(run)
     runs = ({**run, **run_of(along, size, planned[-1])} for size in planned)
     return codes.digest("".join(bench.digest(values, built=built) for values in runs))
 
 
 def test(case: Case, growth: Growth, function: str | None, bench: Bench) -> Plan | GrowthTest:
-    """Test a fitted growth by predicting its cost at four times the largest size.
+    """Test whether a cost keeps growing at four times the largest size measured so far.
 
-    Returns the plan of that run, or the outcome once it is done. The prediction is written into the
-    case before the run. Raises UsageError without a finding.
+    The first call saves the predicted cost in the case and returns the ``Plan`` of the test run.
+    Call the function again after that run to get the ``GrowthTest`` with the outcome.
+
+    ``function`` selects the finding to test, and defaults to the first finding. Raises UsageError
+    if there is no such finding.
     """
     registered, dimension = case.document.growth_test, DIMENSIONS[growth.along]
     if registered is None or (function and finding(growth, function) != registered.finding):
@@ -306,13 +337,17 @@ def _evaluated(test: GrowthTest, run: Run, dimension: Dimension, bench: Bench) -
 
 
 def still_grows(before: Growth, cost: GrowthEntry, after: Fit, value: float) -> str | None:
-    """Return why a fix has not removed the finding ``cost``, or None if the finding is gone.
+    """Return the reason why a fix did not stop a cost from growing, or None if the fix worked.
 
-    ``after`` is the fit of the runs with the fix. ``value`` is the finding's cost in the largest of
-    those runs.
+    A fix also fails if the growth moved to another function, or if the new runs lack evidence that
+    the old runs had. A cost that comes from a sampled profile must also be clearly lower than
+    before.
 
-    The fix is also rejected if the growth moved to another function, if the new fit lacks evidence
-    that the old fit had, or if a cost from a sampled profile has hardly fallen.
+    Args:
+        before: The growth that was measured without the fix.
+        cost: The finding that the fix is meant to remove.
+        after: The growth curves that were measured with the fix.
+        value: The finding's cost in the largest run with the fix.
     """
     if unseen := [text for text in after.unknown if text not in before.fit.unknown]:
         return unseen[0]

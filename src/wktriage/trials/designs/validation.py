@@ -1,4 +1,4 @@
-"""Refuses experiments that would prove nothing or break a rule, before they run."""
+"""Validates an experiment before it runs, and rejects it if the result would be meaningless."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ class Control:
 
     @property
     def fingerprint(self) -> Mapping[str, Any]:
-        """The control's fingerprint. Raises UsageError without one."""
+        """The recorded inputs of the control run. Raises UsageError if they are missing."""
         return fingerprint_of(self.bundle)
 
 
@@ -79,10 +79,14 @@ def refusals(
     *,
     code_only: bool,
 ) -> dict[str, str]:
-    """Return all reasons to refuse an experiment, by their names in docs/how-to/experiments.md.
+    """Return the reasons why an experiment must not run.
 
-    ``treatment`` has the fingerprint inputs of the treatment. With ``code_only``, the experiment
-    compares two versions of the code, so workload and configuration need not be tried first.
+    The result maps the name of each violated rule to an error message. The rules are listed in
+    docs/how-to/experiments.md. ``treatment`` contains the inputs that the runs with the change
+    would have.
+
+    Normally, the user must try workload and configuration changes before a code change. Pass
+    ``code_only=True`` to skip that rule.
     """
     variable, verdict, then = registration.variable, control.verdict, control.fingerprint
     scenario = control.bundle.scenario
@@ -126,7 +130,10 @@ def refusals(
 
 
 def without_baseline(control: Bundle) -> str | None:
-    """Return what to do if a control ran without the healthy baseline that it needs, or None."""
+    """Return an error message if the control run was not preceded by a healthy baseline run.
+
+    Returns None if the baseline was healthy, or if the run's scenario needs no baseline.
+    """
     baseline = control.read_json("references/baseline.json") or {}
     if control.scenario in BASELINES or baseline.get("healthy") is True:
         return None
@@ -139,7 +146,11 @@ def without_baseline(control: Bundle) -> str | None:
 def other_inputs(
     then: Mapping[str, Any], variable: Variable, treatment: Mapping[str, Any], checkout: str | None
 ) -> str | None:
-    """Return what would differ besides the variable, or None."""
+    """Return an error message unless the tested variable is the only input that changes.
+
+    ``then`` is the fingerprint of the control run, and ``treatment`` contains the inputs of the
+    planned run. Returns None if the two runs differ in exactly the tested variable.
+    """
     inputs = then["inputs"]
     paths = fingerprint.compare({"inputs": inputs}, {"inputs": treatment})
     unknown = [path for path in paths if at(inputs, path) is None and at(treatment, path) is None]
@@ -162,7 +173,12 @@ def other_inputs(
 
 
 def other_code(then: Mapping[str, Any], now: Mapping[str, Any], checkout: str | None) -> str:
-    """Describe how the code differs from the control's: revision, files, or only the image."""
+    """Return a hint that helps the user restore the code that the control run used.
+
+    ``then`` is the fingerprint of the control run, and ``now`` contains the current inputs. If the
+    revision differs, the hint is a ``git checkout`` command. Otherwise, the hint names the files or
+    the image that changed.
+    """
     inputs = then["inputs"]
     revision = commands.name(inputs.get("git_revision"), "REVISION")[:12]
     before = (then.get("derived") or {}).get("changed_files") or {}
@@ -184,7 +200,7 @@ def _some(files: Collection[str]) -> str:
 
 
 def resets(variable: Variable) -> bool:
-    """Return whether a variable resets a setting to its default, which is always allowed."""
+    """Return whether a change restores a node setting to its default value."""
     knob = variables.knob_of(variable.knob)
     default = None if knob is None else str(knob.default)
     # An environment variable is "true" where Python says "True".
@@ -195,7 +211,10 @@ def resets(variable: Variable) -> bool:
 
 
 def weakens_durability(variable: Variable) -> str | None:
-    """Return how a change weakens durability or quorum; None when it does not."""
+    """Describe how a setting change makes data less durable, or return None if it does not.
+
+    An example result is "commits are no longer synced to disk".
+    """
     why = DURABILITY.get(variable.fingerprint_input.removeprefix("node_env."))
     if why is None or resets(variable) or str(variable.after).lower() == "true":
         return None

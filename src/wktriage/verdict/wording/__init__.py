@@ -1,1 +1,1 @@
-"""Puts the facts of a diagnosis into words. The templates are in the YAML files here."""
+"""Turns a diagnosis into readable text, using the templates in this package's YAML files."""

@@ -1,4 +1,4 @@
-"""Puts the advice into words (advice.yml), and into the format of verdict.json."""
+"""Describes the recommended actions for verdict.json, using the templates in advice.yml."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ _LATER = ("experiments", "regression_test", "semantics", "verification")
 
 
 def hard_stop(stop: Stop) -> HardStop:
-    """Return an entry of ``hard_stops``."""
+    """Convert a hard stop to an entry for the ``hard_stops`` list in verdict.json.
+
+    A hard stop reports a basic problem that the user must fix first, such as a failed baseline.
+    """
     text = say(stop.name, no_clean_run=stop.needs_clean_run and NO_TWIN)
     return {"id": stop.name, "text": text, "citations": [c.as_dict() for c in stop.citations]}
 
@@ -44,10 +47,13 @@ def eligibility(
     *,
     by_environment: bool = False,
 ) -> Eligibility:
-    """Return ``fix_eligibility``, as far as one bundle can show it.
+    """Build the ``fix_eligibility`` section of verdict.json.
 
-    ``code`` is the line that the verdict names as the cause, if it does. ``by_environment``: it
-    only reports something else, such as a full disk.
+    The section lists the conditions that must be met before a code change is justified. Most
+    conditions need experiments or tests, so a single run is never eligible on its own.
+
+    ``code`` is the source location that the verdict blames, if any. Set ``by_environment`` if that
+    code merely reports an external problem, such as a full disk.
     """
     named = names_failing_part(category, component, confidence, in_code=code is not None)
     facts = {"component": component, "nodes": nodes, "code": code, "servers": category in SERVERS}
@@ -67,7 +73,11 @@ def eligibility(
 
 
 def next_step(step: ProposedStep, context: SentenceContext) -> tuple[Hypothesis, NextExperiment]:
-    """Return ``hypothesis`` and ``next_experiment``, with the sentences of the hypothesis."""
+    """Build the ``hypothesis`` and ``next_experiment`` sections of verdict.json.
+
+    The text comes from the templates of the step's hypothesis. ``context`` supplies the values for
+    those templates.
+    """
     entry, setting, change = knobs.hypotheses()[step.hypothesis], step.setting, step.change
     words = {"setting": setting.name, "value": setting.value}
     words["shipped"] = setting.shipped or "not known"

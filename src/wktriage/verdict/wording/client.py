@@ -1,4 +1,4 @@
-"""Puts the results of the verifying client into words (client.yml), and into verdict.json."""
+"""Describes the verifying client's results for verdict.json, using the templates in client.yml."""
 
 from __future__ import annotations
 
@@ -24,9 +24,12 @@ MAX_NODES = 50
 
 
 def document(bundle: Bundle, signal_set: SignalSet, explanation: str) -> ClientResult | None:
-    """Return the part ``client`` of a verdict, or None without a usable history.
+    """Build the ``client`` section of verdict.json, which has the verifying client's results.
 
-    ``explanation`` is what the servers' evidence says about the delay after a fault.
+    ``explanation`` is a sentence that says why recovery from an injected fault took as long as it
+    did. The sentence is copied into the result.
+
+    Returns None if the bundle has no usable client history.
     """
     if isinstance(result := verify(bundle), str):
         return None
@@ -57,7 +60,7 @@ def document(bundle: Bundle, signal_set: SignalSet, explanation: str) -> ClientR
 
 
 def describe(history: ClientHistory, violation: Violation) -> str:
-    """Return a sentence about one violation."""
+    """Describe one violation of a messaging guarantee, such as a lost message, in a sentence."""
     last, user, seqs = violation.events[-1], "", []
     if isinstance(last, Connect | Delivery):
         user = history.connections[last.connection].user

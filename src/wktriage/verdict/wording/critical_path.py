@@ -1,4 +1,4 @@
-"""Describes execution traces: the headline, the next step, and what is unknown."""
+"""Describes the results and the limitations of an execution trace analysis."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ NOTED_LINK_SHARE = 0.05
 
 
 def answer(paths: TracedPair, first: Finding | None) -> tuple[str, str]:
-    """Return what the traces show and what to do, given the ``first`` finding on their paths."""
+    """Return the headline and the next step for a verdict that is based on execution traces.
+
+    ``first`` is the most important finding in the traces, or None if there are no findings.
+    """
     if first and first.gain:
         step = "path_read_change" if first.changed else "path_shorten"
         return findings.text(first), say(step, gain=first.gain.amount)
@@ -34,7 +37,10 @@ def answer(paths: TracedPair, first: Finding | None) -> tuple[str, str]:
 
 
 def unknowns(paths: TracedPair) -> Iterator[str]:
-    """Yield a sentence for each thing that the traces don't show, the most serious first."""
+    """Yield a sentence for each limitation of the execution traces, such as an unreadable file.
+
+    The most serious limitations come first.
+    """
     now = paths.now
     for side in filter(None, (now, paths.reference)):
         for node, why in list(side.unread.items())[:LISTED_PER_KIND]:

@@ -23,7 +23,11 @@ MOVES_SHOWN = 2
 
 
 def document(bundle: Bundle) -> DeliveryAccount:
-    """Return the part ``deliveries`` of a verdict."""
+    """Build the ``deliveries`` section of verdict.json.
+
+    The section counts the deliveries at each step on the way to the recipients. It also reports
+    where deliveries were lost or duplicated.
+    """
     _, account, outage = read_deliveries(bundle)
     miscounts = [*account.lost, *account.repeated] if account else []
     return {

@@ -17,7 +17,11 @@ from wktriage.verdict.wording.templates import say
 def evidence_lines(
     bundle: Bundle, signal_set: SignalSet, listed: Sequence[Finding]
 ) -> dict[str, str]:
-    """Return a line about each kind of evidence, by its field in the report."""
+    """Return a one-line summary of each type of evidence in a bundle.
+
+    The keys of the result are the report's field names, such as "metrics" and "pprof". ``listed``
+    contains the verdict's findings, which are used to summarize the profiles.
+    """
 
     def files(names: Sequence[str]) -> str:
         sizes = [bundle.size(name) for name in names if bundle.exists(name)]

@@ -1,4 +1,4 @@
-"""Explains a verdict in sentences with citations."""
+"""Writes the explanatory text of a verdict and attaches citations of the evidence."""
 
 from __future__ import annotations
 
@@ -76,7 +76,11 @@ _MESSAGE_OR_ERROR = re.compile(r'\.go:\d+\t([^\t…]+)|"error": ?"([^"]+)')
 
 
 class Wording(NamedTuple):
-    """The parts of a verdict that are worded differently for a run and for standalone files."""
+    """The headline, reasons, next step and evidence summary of a verdict.
+
+    These parts are grouped because their text depends on the input, which is either a complete run
+    or standalone files such as logs.
+    """
 
     headline: str
     reasons: list[Reason]
@@ -107,7 +111,10 @@ def answer(decision: Decision, proposed: NextExperiment, criteria: Sequence[Crit
 
 
 def client_result(decision: Decision) -> ClientResult | None:
-    """Return what the verifying client observed, or None without a usable history."""
+    """Build the ``client`` section of verdict.json, which has the verifying client's results.
+
+    Returns None if the bundle has no usable client history.
+    """
     signal_set = decision.observed.signals
     delay = _cause_of_delay(decision)
     why = _message(delay, signal_set)[0].text if delay else ""
@@ -138,7 +145,10 @@ def _client_reasons(decision: Decision, result: ClientResult | None) -> list[Rea
 
 
 def step_context(decision: Decision) -> SentenceContext:
-    """Return the template variables for the sentences about the next step, such as the nodes."""
+    """Return the context for rendering the text of the recommended next step.
+
+    The context provides template variables such as the faulty nodes and the suspected function.
+    """
     context = _context(decision.observed.signals, decision.diagnosis.cause)
     code = decision.lead
     call_site, error = (named(code.frame), code.error or "") if code else ("", "")
@@ -148,10 +158,14 @@ def step_context(decision: Decision) -> SentenceContext:
 
 
 def step_words(bundle: Bundle, nodes: Sequence[str], call_site: str, error: str) -> dict[str, str]:
-    """Return what the sentences about the next step take from evidence.
+    """Return sanitized template variables for the text of the recommended next step.
 
-    People copy commands from these sentences, so each word must have the form of what it stands
-    for. ``call_site`` is a line of code, ``error`` a logged text that the sentence puts in quotes.
+    Users copy commands from that text, so untrusted evidence must not be able to inject a command.
+    Malformed node names and code locations are replaced with generic phrases, such as "the affected
+    node".
+
+    ``call_site`` is a code location. ``error`` is a logged error message, from which unsafe
+    characters are removed.
     """
     if not _CALL_SITE.fullmatch(call_site):
         call_site = "the code that the report names"
@@ -173,9 +187,9 @@ def step_words(bundle: Bundle, nodes: Sequence[str], call_site: str, error: str)
 
 
 def _step_of_baseline(decision: Decision) -> str:
-    """Return what a person has to do about the failed baseline; "" if that is not known.
+    """Return the manual step that fixes a failed baseline, or "" if no step is known.
 
-    The bundle only chooses one of our own sentences.
+    The bundle is untrusted, so it can only select one of the project's own templates.
     """
     hypothesis = knobs.hypotheses().get(str(decision.failed_baseline.get("hypothesis")))
     plan = hypothesis.experiment if hypothesis else None
@@ -201,7 +215,7 @@ def _context(signal_set: SignalSet, state: State | None) -> SentenceContext:
 
 
 def _message(state: State, signal_set: SignalSet) -> list[Sentence]:
-    """Return the sentences about a cause, without those with unknown values."""
+    """Return the sentences about a cause. Sentences that need an unknown value are omitted."""
     entry = state.cause.entry
     templates = [
         part.say if isinstance(part, Clause) else part
@@ -328,7 +342,11 @@ def _profile_reasons(decision: Decision) -> list[Reason]:
 
 
 def code_locations(decision: Decision) -> list[CodeLocation]:
-    """Return the lines of code that a verdict lists; for a failed baseline, those of its own."""
+    """Build the ``code_locations`` list of verdict.json.
+
+    If the baseline run failed and has code locations, those locations are returned instead of the
+    current run's locations.
+    """
     cause = decision.diagnosis.code
     own = [findings.code_location(f, is_cause=f is cause) for f in decision.listed]
     return _code_of_baseline(decision) or own
@@ -427,7 +445,10 @@ def _baseline_reasons(bundle: Bundle) -> list[Reason]:
 
 
 def walk(decision: Decision) -> list[WalkStep]:
-    """Return each step from the symptom to its cause in words."""
+    """Return the steps of reasoning that lead from the symptom to the cause.
+
+    Each step contains a description and citations of the evidence.
+    """
     diagnosis, signal_set = decision.diagnosis, decision.observed.signals
 
     def text(hop: Hop) -> str:
@@ -480,7 +501,7 @@ def _stage(hop: Hop, breakdown: Breakdown, signal_set: SignalSet) -> str:
 
 
 def alternatives(decision: Decision) -> list[Alternative]:
-    """Return other possible categories, and why they were ruled out."""
+    """Return other verdict categories that were considered, and why each was rejected."""
     stated: dict[str, str] = {}
     diagnosis, signal_set = decision.diagnosis, decision.observed.signals
     category = diagnosis.category
@@ -501,7 +522,11 @@ def alternatives(decision: Decision) -> list[Alternative]:
 
 
 def unknowns(decision: Decision) -> list[Unknown]:
-    """Return the checks that were not made, and missing signals that could change the verdict."""
+    """Build the ``unknown`` list of verdict.json, which describes gaps in the evidence.
+
+    The list starts with the checks that could not be performed. It also includes missing
+    measurements that could have changed the verdict.
+    """
     states, signal_set = decision.observed.states, decision.observed.signals
     rows = _disturbances(signal_set)
     cause = decision.diagnosis.cause
@@ -548,7 +573,11 @@ def _disturbances(signal_set: SignalSet) -> list[Unknown]:
 
 
 def causes_table(diagnosis: Diagnosis, states: Sequence[State]) -> list[CheckedCause]:
-    """Return every cause with its result and the comparisons behind it."""
+    """Build the ``causes`` list of verdict.json, with one entry for each cause that was checked.
+
+    An entry says whether the cause matches the evidence. It also lists the measured values and the
+    thresholds that they were compared with.
+    """
     cause = diagnosis.cause
     results = {Tri.YES: "holds", Tri.NO: "no", Tri.UNKNOWN: "unknown"}
     return [

@@ -1,4 +1,4 @@
-"""Puts findings into words, with the templates in findings.yml, and into verdict.json."""
+"""Describes findings for verdict.json, using the templates in findings.yml."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ CALLERS_LISTED = 5
 
 
 def text(finding: Finding) -> str:
-    """Return the sentences about a finding."""
+    """Describe a finding in one or more sentences for the user."""
     return " ".join(
         say(type(fact).__name__, finding=finding, **msgspec.structs.asdict(fact))
         for fact in finding.facts
@@ -23,7 +23,7 @@ def text(finding: Finding) -> str:
 
 
 def code_location(finding: Finding, *, is_cause: bool) -> CodeLocation:
-    """Return a finding's entry under ``code_locations`` in verdict.json."""
+    """Convert a finding to an entry for the ``code_locations`` list in verdict.json."""
     own = [frame for frame in finding.frames if frame.own]
     outwards = list(dropwhile(lambda frame: frame.declaration != finding.frame.declaration, own))
     return {
@@ -35,7 +35,11 @@ def code_location(finding: Finding, *, is_cause: bool) -> CodeLocation:
 
 
 def worth_fixing(finding: Finding, gain: Gain) -> WorthFixing:
-    """Return a finding's entry under ``findings`` in verdict.json, still without its command."""
+    """Convert a finding to an entry for the ``findings`` list in verdict.json.
+
+    ``gain`` is the expected benefit of a fix. The entry's ``command`` field is left as None for the
+    caller to fill in.
+    """
     sentence = say("Gain", changed=finding.changed, **gain._asdict())
     return {
         **_measured(finding),

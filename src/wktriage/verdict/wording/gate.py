@@ -1,4 +1,4 @@
-"""Describes a run of WuKongIM's own gate, with the templates in gate.yml."""
+"""Describes a run of WuKongIM's CI load test (the gate), using the templates in gate.yml."""
 
 from __future__ import annotations
 
@@ -29,9 +29,12 @@ _OF_OUR_LOAD = ("sim_", "workload_", "in_flight_", "baseline_")
 def with_answer(
     verdict: Verdict, diagnosis: Diagnosis, bundle: Bundle, reference: Bundle | None
 ) -> Verdict:
-    """Return a gate's verdict with its limits, who is at fault, and a step for whoever runs it.
+    """Return a copy of a verdict with added details about WuKongIM's CI load test (the gate).
 
-    The verdict of any other bundle is returned as it is.
+    The copy includes the gate's thresholds and a next step that suits the gate. It also says
+    whether the servers, the load generator or the machine is at fault.
+
+    If the bundle does not come from the gate, the verdict is returned unchanged.
     """
     if (run := gate.read(bundle)) is None:
         return verdict
@@ -94,9 +97,10 @@ def _with_limit(row: Criterion, run: GateRun) -> Criterion:
 
 
 def _missed(criteria: Sequence[Criterion], run: GateRun, seen: SignalSet) -> dict[str, str]:
-    """Return a clause for each missed criterion: by its signal, or for latency by its operation.
+    """Return a phrase that describes each missed criterion.
 
-    Our own criteria for deliveries only get one if the gate's are all met.
+    The keys are operation names for latency criteria, and signal names for other criteria. The
+    delivery criteria that wktriage adds are reported only if all of the gate's criteria are met.
     """
     ours = {criterion["signal"] for criterion in delivery_criteria(seen)["all"]}
     clauses: dict[str, str] = {}

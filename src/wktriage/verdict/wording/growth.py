@@ -1,4 +1,7 @@
-"""Puts what grows with the size of a cluster into words (growth.yml), as a case stores it."""
+"""Converts the results of a scaling analysis to the format in which a case stores them.
+
+The sentence templates are in growth.yml.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,11 @@ from wktriage.verdict.wording.templates import describe_gap
 
 
 def fit(runs: Runs) -> Fit:
-    """Return what grows in these runs; see ``scaling.fit``."""
+    """Find and describe the costs that grow too fast as the workload gets larger.
+
+    ``scaling.fit`` performs the analysis. This function adds readable descriptions and converts the
+    result so that it can be stored in a case.
+    """
     groups, as_expected, counted, unknown = scaling.fit(runs)
     found, expected = map(_entry, groups), (_entry([each]) for each in as_expected)
     return Fit(tuple(runs.sizes), (*found,), (*expected,), counted, (*map(describe_gap, unknown),))

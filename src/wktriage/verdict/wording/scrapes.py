@@ -1,4 +1,7 @@
-"""Describes the stages and queues in scrapes of /metrics, with scrapes.yml."""
+"""Describes the stage latencies and queues that were found in /metrics data.
+
+The sentence templates are in scrapes.yml.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,7 @@ MOST_NAMED = 3
 
 
 def answer(times: ScrapedTimes) -> tuple[str, str]:
-    """Return the headline and the next step for scrapes without other evidence."""
+    """Return the headline and the next step for a verdict that is based only on /metrics data."""
     commit = times.stages.get("commit")
     slow_commits = commit is not None and max(commit.by_node.values()) >= SLOW_COMMIT_S
     facts = {"times": times, "slow_commits": slow_commits}
@@ -21,13 +24,20 @@ def answer(times: ScrapedTimes) -> tuple[str, str]:
 
 
 def stages(times: ScrapedTimes) -> list[Reason]:
-    """Return the mean of each known stage, or else of the slowest timers; nothing without any."""
+    """Describe the mean latency of each send stage, for the verdict's ``reasons`` list.
+
+    If no stage is recognized, the slowest timing metrics are described instead. The result has one
+    entry, or is empty if there are no timing metrics.
+    """
     timers = list(times.stages.values()) or times.timers[:MOST_NAMED]
     return _reason("stages", say("scraped_stages", timers=timers), timers)
 
 
 def queues(times: ScrapedTimes) -> list[Reason]:
-    """Return the queues with the longest waits and the most items; nothing if none has either."""
+    """Describe the slowest and the longest queues, for the verdict's ``reasons`` list.
+
+    The result has one entry, or is empty if there are no queues to report.
+    """
     waits, lengths = times.waits[:MOST_NAMED], times.queues[:MOST_NAMED]
     return _reason("queues", say("scraped_queues", waits=waits, queues=lengths), [*waits, *lengths])
 

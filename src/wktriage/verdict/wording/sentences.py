@@ -1,6 +1,6 @@
-"""Fills the sentences of causes and hypotheses with signals, and describes success criteria.
+"""Inserts measured values into sentence templates, and describes success criteria.
 
-The templates are the project's own. Values from evidence are never treated as templates.
+All templates come from this project. Text from the evidence is never evaluated as a template.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ _SINGULAR_SUBJECTS = {"they": "it", "They": "It"}
 
 @dataclass(frozen=True)
 class Sentence:
-    """A sentence with the citations of its values."""
+    """A rendered sentence, together with citations of the evidence that supports it."""
 
     text: str
     citations: tuple[Citation, ...] = ()
@@ -49,14 +49,20 @@ class Sentence:
 
 @dataclass(frozen=True)
 class SentenceContext:
-    """The variables of a Jinja sentence about a run: its signals, and the nodes at fault.
+    """Renders Jinja sentence templates with the measured values (signals) of a run.
 
-    ``{{ a_signal }}`` becomes its value with the unit, on a node at fault if it has values by node.
-    ``{{ nodes }}`` are the nodes at fault, and the words of :data:`PLURALS` agree with their
-    number. ``words`` has more variables. An unknown name raises UnknownSignalError.
+    For example, ``{{ nodes }} {{ was }} throttled {{ node_throttled_ratio }}`` becomes "wk-node2
+    and wk-node3 were throttled 60 %".
 
-    For example, ``{{ nodes }} {{ was }} throttled {{ node_throttled_ratio }}`` becomes
-    "wk-node2 and wk-node3 were throttled 60 %".
+    A template can use these variables:
+
+    - ``nodes`` inserts the names of the faulty nodes.
+    - A signal name inserts the signal's value and unit. For a per-node signal, the highest value
+      among the faulty nodes is used.
+    - A word in :data:`PLURALS`, such as ``was``, becomes plural if there are several nodes.
+    - A key of the ``words`` dictionary inserts the corresponding text.
+
+    Any other variable raises UnknownSignalError.
     """
 
     signals: SignalSet
@@ -64,7 +70,11 @@ class SentenceContext:
     words: Mapping[str, str] = field(default_factory=dict)
 
     def sentence(self, template: str) -> Sentence | None:
-        """Return the sentence with the citations of its signals; None if one is unknown or zero."""
+        """Render a template, and attach the citations of the signals that the template uses.
+
+        Returns None if any of those signals is unknown or zero, because the sentence would then
+        have nothing to report.
+        """
         used = [value for value in self._variables(template).values() if isinstance(value, Signal)]
         if any(not signal.value or signal.value == "none" for signal in used):
             return None
@@ -72,7 +82,7 @@ class SentenceContext:
         return Sentence(self.text(template), tuple(dict.fromkeys(citations)))
 
     def text(self, template: str) -> str:
-        """Return the text of a sentence, even if a signal in it is unknown or zero."""
+        """Render a template as plain text, even if it uses a signal that is unknown or zero."""
         text = worded(templates.compiled(template).render(self._variables(template)))
         # The name of a node keeps its small letter at the start of a sentence; "the nodes" doesn't.
         if template.startswith("{{ nodes }}") and not self.nodes:
@@ -102,7 +112,10 @@ class SentenceContext:
 
 
 def stated_value(signal: Signal) -> Value:
-    """Return the value of a signal as a verdict states it: a forecast in words, all else as is."""
+    """Return a signal's value for use in verdict.json.
+
+    A growth forecast is converted to readable text. Any other value is returned unchanged.
+    """
     if isinstance(signal.fact, Forecast):
         return templates.say("forecast", **signal.fact._asdict())
     return signal.value
@@ -110,7 +123,10 @@ def stated_value(signal: Signal) -> Value:
 
 @cache
 def explanations(part: str) -> Any:
-    """Return the sentences that explanation.yml has under a top-level key."""
+    """Return the sentence templates in one section of explanation.yml.
+
+    ``part`` is the top-level key of the section, such as "symptoms".
+    """
     return read_mapping(Path(__file__).with_name("explanation.yml"))[part]
 
 
@@ -127,7 +143,11 @@ _LIMITS = {
 def criteria(
     success: Mapping[str, Any], signals: SignalSet, catalogue: Mapping[str, Mapping[str, Any]]
 ) -> list[Criterion]:
-    """Return each success criterion with its limit, the measured value, and whether it is met."""
+    """Evaluate a scenario's success criteria, and return one row per criterion.
+
+    Each row contains the limit, the measured value and a ``met`` flag. The flag is None if the
+    value is unknown.
+    """
     if "signal" not in success:
         parts = [p for form in ("all", "any") for p in success.get(form, ())]
         return [row for part in parts for row in criteria(part, signals, catalogue)]

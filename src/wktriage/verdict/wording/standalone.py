@@ -1,4 +1,4 @@
-"""Describes standalone logs, dumps and profiles: how they were read, and what to do next."""
+"""Writes the text of a verdict for standalone files, such as logs, dumps and profiles."""
 
 from __future__ import annotations
 
@@ -86,7 +86,10 @@ _PEER_FIELD = re.compile(
 
 
 def answer(reading: Reading, proposed: NextExperiment) -> explanation.Wording:
-    """Return what is said about standalone files."""
+    """Return the headline, reasons, next step and evidence summary for standalone files.
+
+    Standalone files are logs, dumps or profiles that the user supplied instead of a complete run.
+    """
     decision = reading.decision
     bundle, listed, read = decision.bundle, decision.listed, _how_read(decision.bundle)
     of_runs = evidence_lines(bundle, decision.observed.signals, listed)
@@ -173,7 +176,10 @@ def _quoted(bundle: Bundle, messages: Sequence[log_messages.Message], room: int)
 
 
 def _summary(bundle: Bundle, listed: Sequence[Finding]) -> str:
-    """Return what stands out most. It only says that nothing does if nearly all was understood."""
+    """Describe the most notable result in the files.
+
+    The text claims that nothing was found only if most of the input was understood.
+    """
     lines, node = lines_read(bundle), profiles.read(bundle)[bundle.nodes[0]]
     seen = [stack for sample in node.samples[-1:] for stack in sample.profile.stacks]
     goroutines = sum(stack.value for stack in seen)

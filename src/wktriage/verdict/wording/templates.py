@@ -1,4 +1,4 @@
-"""Renders the Jinja templates of this folder, each by its name."""
+"""Loads and renders the named Jinja templates in this package's YAML files."""
 
 from __future__ import annotations
 
@@ -25,13 +25,20 @@ explanation.yml has a different structure, and is read by ``sentences.py``.
 
 
 def say(name: str, /, **values: object) -> str:
-    """Return a template's text on one line. Values are only inserted, never rendered themselves."""
+    """Render the named template with the given values, and return the text as a single line.
+
+    The values are inserted literally, so any Jinja syntax inside a value is not evaluated.
+    """
     return " ".join(environment().get_template(name).render(values).split())
 
 
 @cache
 def compiled(source: str) -> Template:
-    """Compile a template from one of the project's own files. Never pass text from evidence."""
+    """Compile a string into a Jinja template.
+
+    Templates can execute code, so pass only text from the project's own files. Never pass text from
+    the evidence.
+    """
     return environment().from_string(source)
 
 
@@ -46,13 +53,13 @@ def variable_names(source: str) -> tuple[str, ...]:
 
 
 def describe_gap(lack: Lack) -> str:
-    """Return what evidence is missing, with its template in gaps.yml."""
+    """Return a message that explains which evidence is missing. The templates are in gaps.yml."""
     return say(lack.code, **lack._asdict())
 
 
 @cache
 def environment() -> Environment:
-    """Return the templates with their filters."""
+    """Return the shared Jinja environment, which contains the sentence templates and filters."""
     # Imported late: most commands that import this module render no verdict.
     from jinja2 import DictLoader, Environment, StrictUndefined
 

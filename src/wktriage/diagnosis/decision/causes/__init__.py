@@ -1,7 +1,7 @@
-"""Loads the known causes from ``causes/``, and checks which of them hold.
+"""Loads the definitions of known causes, such as a full disk, and detects them in a run.
 
-There is one file for each kind of cause. They are checked in the order of :data:`KINDS`, and the
-causes in a file from top to bottom.
+The definitions are in the YAML files in this directory. The files are processed in the order given
+by :data:`KINDS`, and each file is processed from top to bottom.
 """
 
 from __future__ import annotations
@@ -98,7 +98,7 @@ class CauseFile(Declared, frozen=True):
 
 @dataclass(frozen=True)
 class Cause:
-    """A cause with parsed conditions."""
+    """A known cause of problems, such as a full disk, and the conditions that detect it."""
 
     entry: CauseEntry
     kind: str
@@ -106,7 +106,7 @@ class Cause:
     nodes: tuple[Predicate, ...]
 
     def state(self, signal_set: SignalSet) -> State:
-        """Return whether the cause holds, and on which nodes."""
+        """Test a run's measurements for this cause, and identify the affected nodes."""
         evaluation = self.when.evaluate(signal_set)
         named = evaluation.nodes if self.entry.node else ()
         if evaluation.tri is Tri.YES and not named:
@@ -119,7 +119,11 @@ class Cause:
 
 @dataclass(frozen=True)
 class State:
-    """Whether a cause holds. ``nodes`` is empty if it concerns the whole run, or every node."""
+    """The result of testing a run for one known cause, such as a full disk.
+
+    ``nodes`` lists the affected nodes. It is empty if the cause affects all nodes or is not
+    specific to a node.
+    """
 
     cause: Cause
     evaluation: PredicateResult
@@ -128,7 +132,7 @@ class State:
 
     @property
     def tri(self) -> Tri:
-        """Whether the condition holds."""
+        """Whether the cause was detected (YES, NO or UNKNOWN)."""
         return self.evaluation.tri
 
     @property
@@ -150,20 +154,26 @@ class State:
 
     @property
     def citations(self) -> tuple[Citation, ...]:
-        """The evidence of the comparisons that hold, on the nodes at fault."""
+        """References to the evidence that shows this cause on the affected nodes."""
         holding = [leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES]
         mine = [x for x in holding if x.node is None or x.node in self.nodes or not self.nodes]
         return tuple(dict.fromkeys(c for leaf in mine for c in leaf.citations[:2]))
 
     @property
     def moments(self) -> list[tuple[str, str]]:
-        """The latest and earliest possible start (ISO, UTC) of each comparison that holds."""
+        """The time ranges in which the signs of this cause first appeared.
+
+        Each range is a (latest, earliest) pair of ISO timestamps in UTC.
+        """
         holding = (leaf for leaf in self.evaluation.leaves if leaf.result is Tri.YES)
         mine = (leaf for leaf in holding if leaf.node is None or leaf.node in self.nodes)
         return [(leaf.since, leaf.since_not_before or leaf.since) for leaf in mine if leaf.since]
 
     def category(self, kind: SymptomKind) -> str | None:
-        """Return the category for a kind of symptom, None if the cause can't explain it."""
+        """Return the verdict category to use when this cause produces the given kind of symptom.
+
+        Returns None if the cause cannot produce that symptom.
+        """
         entry = self.cause.entry
         if self.everywhere and entry.everywhere is not None and kind == "capacity":
             return entry.everywhere.category
@@ -172,9 +182,10 @@ class State:
 
 @cache
 def load(directory: Path = DIRECTORY) -> Mapping[str, Cause]:
-    """Return all causes by name, in the order in which they are checked.
+    """Load the known causes into a mapping from name to cause, in order of priority.
 
-    Raises UsageError with file and place for an unknown signal, hypothesis or key.
+    Raises:
+        UsageError: A definition is invalid. The message gives the location of the mistake.
     """
     found: dict[str, Cause] = {}
     for kind in KINDS:
@@ -196,9 +207,10 @@ def load(directory: Path = DIRECTORY) -> Mapping[str, Cause]:
 
 
 def states(signal_set: SignalSet) -> list[State]:
-    """Check the causes that apply to a run, in their order.
+    """Test a run for each known cause, and return the results in order of priority.
 
-    A requested fault is an input of the run, so its direct effects are not checked as causes.
+    If a fault was injected on purpose, effects such as a stopped node are expected. Such a run is
+    only tested for mishandled messages and failed recovery.
     """
     if signal_set.value("fault_took_effect"):
         kinds = {"recovery"}
@@ -210,6 +222,12 @@ def states(signal_set: SignalSet) -> list[State]:
 
 
 def condition(text: str, where: str, *, of_node: bool = False) -> Predicate:
-    """Parse a condition on the run, or on a node if ``of_node``. Raises UsageError."""
+    """Parse a condition such as ``send_errors > 0``.
+
+    If ``of_node`` is true, the condition is evaluated for each node and is met if any node matches.
+
+    Raises:
+        UsageError: The condition is invalid. ``where`` is used as the prefix of the message.
+    """
     tree = typed_predicates.tree(text.replace(scenarios.OFFER_MET, str(OFFER_MET_SHARE)), where)
     return predicates.parse(tree, where, signals.catalogue(), of_node=of_node)
