@@ -25,10 +25,16 @@ Users = Annotated[tuple[Name, ...], Meta(max_length=1000)]
 
 
 class ClientPlan(Declared, frozen=True):
-    """What was requested. The controller writes this file even if the client never started.
+    """The fault and the time limits that the user requested for a run that verifies messages.
 
-    A send is late if it is not acknowledged within deadline_seconds. A delivery is late if it
-    does not arrive within deadline_seconds after the acknowledgement.
+    The plan is saved even if the verifying client fails to start.
+
+    Attributes:
+        fault: The kind of fault to inject, if any.
+        recovery_limit_seconds: The time within which the cluster must recover from the fault.
+        deadline_seconds: The time within which a send must be acknowledged. The same limit applies
+            from the acknowledgement to the delivery. A slower send or delivery counts as late.
+        membership_changes: Whether the client changes group members during the run.
     """
 
     fault: FaultKind | None = None
@@ -42,7 +48,10 @@ class _Event(Struct, frozen=True, tag_field="event", omit_defaults=True, gc=Fals
 
 
 class Channel(_Event, frozen=True, tag="channel"):
-    """A channel exists with these members. A person channel has one name for both of its users."""
+    """Records a channel and its initial members.
+
+    A person (one-to-one) channel is recorded under the same name for both of its users.
+    """
 
     channel: Name
     kind: Literal["person", "group"]
@@ -50,7 +59,10 @@ class Channel(_Event, frozen=True, tag="channel"):
 
 
 class Connect(_Event, frozen=True, tag="connect"):
-    """A node accepted a user's connection. Each connection of a history has its own number."""
+    """Records that a node accepted a user's connection.
+
+    The ``connection`` field is a unique number that identifies the connection in later events.
+    """
 
     connection: Count
     user: Name
@@ -58,17 +70,19 @@ class Connect(_Event, frozen=True, tag="connect"):
 
 
 class Disconnect(_Event, frozen=True, tag="disconnect"):
-    """A connection was closed by either side."""
+    """Records that the client or the server closed a connection."""
 
     connection: Count
     reason: Text = ""
 
 
 class Send(_Event, frozen=True, tag="send"):
-    """A message was due on the schedule, whether or not its sender was connected.
+    """Records that a message was due to be sent, even if its sender was disconnected.
 
-    The message is named by its client_msg_no. A barrier is one of the last messages of its
-    channel, which are sent after all faults are healed and before the final reads.
+    Attributes:
+        message: The id that the client gave the message (``client_msg_no``).
+        barrier: Whether the message marks the end of the channel's traffic. Barrier messages are
+            sent after all faults are repaired. The client then reads the stored messages.
     """
 
     message: Name
@@ -79,14 +93,14 @@ class Send(_Event, frozen=True, tag="send"):
 
 
 class Attempt(_Event, frozen=True, tag="attempt"):
-    """A message was written to a connection, for the first time or as a retry."""
+    """Records that the client wrote a message to a connection. Each retry is a new attempt."""
 
     message: Name
     connection: Count
 
 
 class Ack(_Event, frozen=True, tag="ack"):
-    """A node acknowledged an attempt, and gave the message this sequence number."""
+    """Records that a node acknowledged a message and assigned it the sequence number ``seq``."""
 
     message: Name
     connection: Count
@@ -94,7 +108,7 @@ class Ack(_Event, frozen=True, tag="ack"):
 
 
 class Reject(_Event, frozen=True, tag="reject"):
-    """A node answered an attempt with a WKProto reason code other than success."""
+    """Records that a node refused a message. ``reason`` is the WKProto reason code."""
 
     message: Name
     connection: Count
@@ -102,7 +116,10 @@ class Reject(_Event, frozen=True, tag="reject"):
 
 
 class Delivery(_Event, frozen=True, tag="delivery"):
-    """A connection received a message. All fields are those of the received frame."""
+    """Records that the client received a message.
+
+    The message details are copied from the received frame, so they can differ from the sent values.
+    """
 
     connection: Count
     message: Name
@@ -113,7 +130,7 @@ class Delivery(_Event, frozen=True, tag="delivery"):
 
 
 class Stored(Struct, frozen=True, array_like=True, gc=False):
-    """One message of a channel's stored history."""
+    """One stored message that a node returned when the client read a channel's history."""
 
     seq: Count
     message: Name
@@ -121,9 +138,13 @@ class Stored(Struct, frozen=True, array_like=True, gc=False):
 
 
 class Read(_Event, frozen=True, tag="read"):
-    """A node returned all stored messages of a channel in this order, or an error.
+    """Records the result of asking a node for all stored messages of a channel.
 
-    The request was made at the time ``started``. A final read started after the barriers.
+    Attributes:
+        started: The time at which the request was made.
+        final: Whether the request was made at the end of the run, after the last messages.
+        messages: The messages, in the order in which the node returned them.
+        error: The error message, if the request failed.
     """
 
     started: Time
@@ -135,7 +156,10 @@ class Read(_Event, frozen=True, tag="read"):
 
 
 class Membership(_Event, frozen=True, tag="membership"):
-    """A request to change a group's members returned. After an error, its effect is unknown."""
+    """Records the result of a request to add or remove group members.
+
+    If ``error`` is set, the client does not know whether the change was applied.
+    """
 
     started: Time
     channel: Name
@@ -146,9 +170,13 @@ class Membership(_Event, frozen=True, tag="membership"):
 
 
 class End(_Event, frozen=True, tag="end"):
-    """The last line, with the number of lines before it. An error says why the client gave up.
+    """The last event in the client's history file.
 
-    At the end, a new user logs in on each node. The errors are in failed_logins, by node.
+    Attributes:
+        events: The number of lines that precede this event.
+        error: The reason why the client gave up, if it did not finish normally.
+        failed_logins: A mapping from node names to login errors. At the end of a run, the client
+            tests each node by logging in as a new user.
     """
 
     events: Count
@@ -174,10 +202,13 @@ Event = (
 
 
 class FaultEvent(Declared, frozen=True):
-    """One step of a fault, which began at the time ``started`` and was complete at ``time``.
+    """Records an action that injected or repaired a fault, such as killing or restarting a node.
 
-    A step is effective if its result was observed, for example that the process is gone. The
-    detail says what was observed, or why the step failed.
+    Attributes:
+        started: The time at which the action began.
+        time: The time at which the action finished.
+        effective: Whether the intended result was observed, for example that the process exited.
+        detail: A description of the observed result, or the reason why the action failed.
     """
 
     time: Time

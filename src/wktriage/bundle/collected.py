@@ -119,10 +119,10 @@ class Profiling(TypedDict):
 
 
 class Window(TypedDict):
-    """The timing and sampling quality of the measurement window.
+    """The timing and sampling quality of the measured part of a run, which follows the warm-up.
 
-    If the measurement was delayed because users had no presence route, `routes_awaited` is the
-    number of these users.
+    The measurement is delayed if connected users have no presence route, because they cannot
+    receive messages without a route. `routes_awaited` is then the number of affected users.
     """
 
     schema_version: Literal[1]
@@ -188,9 +188,9 @@ class HealthRow(TypedDict):
 class ResourceRow(TypedDict):
     """One sample of the resource usage of a container or process. Counters are cumulative.
 
-    `kernel` is sampled every 5 seconds. It contains the Linux counters of the process, its network
-    namespace and its control group, as defined in wkcollect/kernel.py. The counter `cpu_wait_us` is
-    the time spent waiting for a CPU, summed over all threads, in microseconds.
+    The `kernel` field is sampled every 5 seconds. It contains Linux counters for the process, its
+    network namespace and its control group (see wkcollect/kernel.py). For example, `cpu_wait_us` is
+    the total number of microseconds that the threads have waited for a CPU.
     """
 
     sample_time: Timestamp
@@ -275,7 +275,7 @@ class HostRow(TypedDict):
 
 
 class EventRow(TypedDict):
-    """One event of the container engine."""
+    """An event that the container engine reported, such as the start or exit of a container."""
 
     time: Timestamp
     name: str | None

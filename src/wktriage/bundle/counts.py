@@ -25,7 +25,14 @@ class Head(msgspec.Struct, frozen=True):
 
 
 class Block(NamedTuple):
-    """Statements without a branch between them, by first and last line, and how often they ran."""
+    """A sequence of Go statements without branches, and its execution count.
+
+    Attributes:
+        first: The first source line of the block.
+        last: The last source line of the block.
+        statements: The number of statements in the block.
+        runs: The number of times that the block was executed.
+    """
 
     first: Number
     last: Number
@@ -34,7 +41,10 @@ class Block(NamedTuple):
 
 
 class FunctionCounts(msgspec.Struct, frozen=True):
-    """A function that ran, with its closures. Its first block counts its calls."""
+    """The execution counts of the code blocks in one Go function, including its closures.
+
+    The first block runs once per call, so its count is the number of calls to the function.
+    """
 
     function: Name
     file: Name

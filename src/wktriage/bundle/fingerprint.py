@@ -28,12 +28,13 @@ RATE = ("workload.rate", "load.steps.max_rate", "load.steps.p99", "load.steps.co
 
 
 class Inputs(TypedDict):
-    """The settings that the user chose for the run.
+    """The settings that the user chose for a run.
 
-    `memprofilerate` is the sampling rate of the nodes' heap profiler in bytes, if wktriage set it.
-    `load` is present only if `wkbench run` generated the load, so such a run never has the same
-    inputs as a dev-sim run. `verification` contains the options of the verifying client and the
-    fault, if the client ran. In older bundles, `profiled` is a boolean.
+    Attributes:
+        load: The settings for ``wkbench run``. Runs that use ``dev-sim`` do not have this key.
+        verification: The options for message verification and fault injection, if they were used.
+        profiled: When the profiles were taken. Older bundles store a boolean here.
+        memprofilerate: The sampling rate of the heap profiler in bytes, if wktriage set the rate.
     """
 
     scenario: str | None
@@ -57,13 +58,14 @@ class Inputs(TypedDict):
 
 
 class Derived(TypedDict):
-    """Values that are derived from the inputs of the run.
+    """Details of the binaries and configuration files that resulted from a run's settings.
 
-    `binaries` contains the SHA-256 hash of each program that ran, which does not depend on the
-    driver. `changed_files` contains the hash of each file that differs from the git revision, or
-    null for a deleted file. `counters` is true if the server was built with Go's coverage counters,
-    even if they were not collected. `config_sources` names the file or template from which the
-    configuration of each process was created.
+    Attributes:
+        binaries: The SHA-256 hash of each program that ran.
+        changed_files: The hash of each file with uncommitted changes, or null for a deleted file.
+        counters: Whether the server was built with Go's coverage counters. The value does not say
+            whether the counts were collected.
+        config_sources: The file or template that was used to configure each process.
     """
 
     image_digest: str | None
@@ -74,11 +76,13 @@ class Derived(TypedDict):
 
 
 class Observed(TypedDict):
-    """The conditions that were observed on the hosts.
+    """The hardware and the starting conditions that were observed for a run.
 
-    `settling_seconds` is how long the load was delayed for the slot leaders to become stable. If
-    they did not become stable, `unsettled` gives the reason. Only older bundles contain
-    `disk_free_bytes` and `foreign_cpu`.
+    Attributes:
+        settling_seconds: How long wktriage waited for stable slot leaders before applying load.
+        unsettled: The reason why the slot leaders were still unstable after the wait, if they were.
+        disk_free_bytes: The free disk space. Only older bundles have this key.
+        foreign_cpu: The background CPU load. Only older bundles have this key.
     """
 
     data_bytes_at_start: Count | None
@@ -95,9 +99,9 @@ class Observed(TypedDict):
 
 
 class Fingerprint(TypedDict):
-    """The inputs and conditions of a run.
+    """The settings and conditions of a run, which determine whether two runs can be compared.
 
-    If the scenario is known, `scenario` contains it in the format of scenario.schema.json.
+    The ``scenario`` field is a copy of the run's scenario, in the format of scenario.schema.json.
     """
 
     schema_version: Literal[1]

@@ -35,7 +35,7 @@ class Tri(Enum):
 
 
 class Cited(TypedDict):
-    """The place in a bundle that supports a claim."""
+    """The JSON form of a citation, which points to the evidence that supports a statement."""
 
     file: Annotated[str, Meta(min_length=1)]
     sha256: Annotated[str, Meta(pattern="^[0-9a-f]{64}$")]

@@ -24,10 +24,13 @@ Url = Annotated[str, Meta(pattern="^http://")]
 
 
 class Handle(Declared, frozen=True, omit_defaults=True):
-    """How to reach a node's or simulator's process: a container, a process, or replay URLs.
+    """Identifies the container or process that runs a node or a load generator.
 
-    For kind ``api``, only the address of its API is known. ``ports`` are the ports of a process by
-    their purpose; a container only has the published port of its gateway here.
+    Attributes:
+        kind: "container" or "process" for a program on a known host, and "http" for a replayed
+            recording. The kind is "api" if only the API address is known.
+        ports: A mapping from the purpose of each port to its number. For a container, only the
+            published gateway port is listed.
     """
 
     kind: Literal["container", "process", "http", "api"]
@@ -46,9 +49,13 @@ class Handle(Declared, frozen=True, omit_defaults=True):
 
 
 class Node(Declared, frozen=True):
-    """One WuKongIM node: name, numeric id, inventory host, API address, handle, directories.
+    """The identity and location of one WuKongIM node.
 
-    ``counts_dir`` is where it writes Go's coverage counters, if those are collected.
+    Attributes:
+        host: The name of the node's host in the Ansible inventory.
+        handle: The container or process that runs the node.
+        verbs: The command line for each action on the node, such as "stop" or "restart".
+        counts_dir: The directory for Go's coverage counters, if the run collects them.
     """
 
     name: Name
@@ -78,7 +85,10 @@ def api_node(number: int, host: str, address: str, *, identified: bool = True) -
 
 
 class Sim(Declared, frozen=True):
-    """The simulator: its status URL, handle and commands."""
+    """The location of the simulator, which is the program that generates the load.
+
+    The ``verbs`` field maps actions, such as "stop", to the commands that perform them.
+    """
 
     name: Name
     host: str
@@ -89,9 +99,13 @@ class Sim(Declared, frozen=True):
 
 
 class Worker(Declared, frozen=True):
-    """A worker of ``wkbench run``, with the URL of its control API. The first is the simulator.
+    """A worker process of the ``wkbench run`` load generator.
 
-    Its coordinator reaches that API at ``coordinator_url``.
+    The first worker is also listed as the simulator in the topology.
+
+    Attributes:
+        url: The URL of the worker's control API.
+        coordinator_url: The URL that the wkbench coordinator uses to reach the same API.
     """
 
     name: Name
@@ -102,11 +116,15 @@ class Worker(Declared, frozen=True):
 
 
 class Topology(Declared, frozen=True):
-    """A stack as its driver exports it.
+    """The nodes and load generators that take part in a run, as stored in topology.json.
 
-    ``replay_of`` is the replayed incident. ``sim`` is None when other clients make the load.
-    ``version``, ``capabilities`` and the command of the ``load_generator`` were detected in the
-    binaries; see ``core/versions.py``.
+    Attributes:
+        driver: The method that provides the cluster, such as "compose" or "replay".
+        sim: The load simulator, or None if the load comes from other clients.
+        replay_of: The name of the recorded incident, if the run is a replay.
+        version: The WuKongIM version that was detected in the binaries.
+        capabilities: The features that were detected in the binaries (see ``core/versions.py``).
+        load_generator: The command that runs the load generator of this version.
     """
 
     driver: Name

@@ -20,10 +20,15 @@ AnomalyKind = Literal[
 
 
 class Anomaly(TypedDict):
-    """All violations of one property. The citations are the events of the example.
+    """A summary of all message handling errors of one kind, such as lost or reordered messages.
 
-    The nodes are those on which the client observed the violations, which need not be at fault.
-    Since and until are the times at which the first and the last affected message were sent.
+    Attributes:
+        fails_run: Whether this kind of error makes the run fail.
+        nodes: The nodes on which the client saw the errors. Other nodes may have caused them.
+        since: The time at which the first affected message was sent.
+        until: The time at which the last affected message was sent.
+        example: A description of one of the errors.
+        citations: References to the client events that show the example.
     """
 
     kind: AnomalyKind
@@ -39,7 +44,10 @@ class Anomaly(TypedDict):
 
 
 class ChannelRecovery(TypedDict):
-    """The seconds from the fault until a channel recovered; null if it had not recovered."""
+    """The time that a channel needed to resume sending and delivering messages after a fault.
+
+    Both times are in seconds. A time is null if the channel had not recovered when the run ended.
+    """
 
     channel: str
     send_seconds: float | None
@@ -47,10 +55,15 @@ class ChannelRecovery(TypedDict):
 
 
 class FaultResponse(TypedDict):
-    """How the cluster responded to a requested fault.
+    """The cluster's response to a deliberately injected fault, such as a killed node.
 
-    Tolerated has the counts of missed, duplicate and reordered live deliveries between the fault
-    and the recovery. The explanation is empty if the servers' evidence does not explain the delay.
+    Attributes:
+        limit_seconds: The time within which the cluster was required to recover.
+        channels: The recovery times of each channel.
+        tolerated: The numbers of missed, duplicate and reordered deliveries between the fault and
+            the recovery. These errors are expected, so they do not fail the run.
+        explanation: The reason for the recovery time. It is empty if the evidence from the servers
+            shows no reason.
     """
 
     kind: str
@@ -65,9 +78,16 @@ class FaultResponse(TypedDict):
 
 
 class ClientResult(TypedDict):
-    """The sends of the verifying client by outcome, and the results of the checkers.
+    """The results of the verifying client, which checks every message that it sends.
 
-    Unverified messages were acknowledged, but no read shows whether they are stored or lost.
+    Attributes:
+        acknowledged: The number of messages that the cluster accepted.
+        rejected: The number of messages that the cluster refused.
+        unknown: The number of messages whose outcome is unknown.
+        unverified: The number of acknowledged messages for which the client could not determine
+            whether they were stored or lost.
+        anomalies: The errors that were found, such as lost messages.
+        fault: The cluster's response to an injected fault, if there was one.
     """
 
     acknowledged: int

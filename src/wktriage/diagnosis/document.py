@@ -85,7 +85,7 @@ def one_of(*values: str) -> Meta:
 
 
 class MeasuredLine(TypedDict):
-    """A line of the server's code, and what was measured there."""
+    """A line of the server's source code, and the cost or problem that was measured there."""
 
     kind: Kind
     function: str
@@ -99,11 +99,16 @@ class MeasuredLine(TypedDict):
 
 
 class CodeLocation(MeasuredLine):
-    """A line of the server's code. Unless is_cause is true, it is only possibly related.
+    """A line of the server's source code that may explain the problem in a run.
 
-    Depending on the kind, share is a fraction of the latency, CPU time, memory or failures, and
-    per_message is in seconds, bytes or a count. For an error, file and line show where it was
-    logged, and function is empty. An empty list of nodes means all nodes.
+    Attributes:
+        kind: The type of problem, such as "lock" or "cpu". If the kind is "error", the location is
+            the line that logged the error, and the function name is empty.
+        share: The fraction of the latency, CPU time, memory or failures that this line causes.
+        per_message: The cost per message. Depending on the kind, it is a time in seconds, a size in
+            bytes or a count.
+        nodes: The affected nodes. An empty list means all nodes.
+        is_cause: True if the line was identified as the cause, and false if it is only suspected.
     """
 
     callers: list[str]
@@ -112,9 +117,14 @@ class CodeLocation(MeasuredLine):
 
 
 class MostGain(TypedDict):
-    """The maximum saving from fixing a finding (Amdahl's law), as a share of a total cost.
+    """An upper limit on how much a fix can save, according to Amdahl's law.
 
-    per_message is the saving in seconds, bytes or a count, or null if it is unknown.
+    For example, optimizing a function that uses 20 % of the CPU time can save at most 20 %.
+
+    Attributes:
+        of: The type of cost that the fix reduces, such as "cpu_time".
+        share: The largest possible saving, as a fraction of the total cost.
+        per_message: The saving per message (seconds, bytes or a count), or null if unknown.
     """
 
     of: Budget
@@ -124,11 +134,15 @@ class MostGain(TypedDict):
 
 
 class WorthFixing(MeasuredLine):
-    """A finding that is worth fixing. A healthy run can also have findings.
+    """A line of server code that is worth improving, even if the run was healthy.
 
-    The fields share and per_message mean the same as in code_locations. The command tests the
-    finding. It is null if wktriage cannot repeat the run, if a hard stop applies, or if the finding
-    is an error. For a change since the reference run, use changes.command.
+    Attributes:
+        share: The fraction of the latency, CPU time, memory or failures that this line causes.
+        per_message: The cost per message (seconds, bytes or a count).
+        gain: The largest saving that a fix can achieve.
+        command: A shell command that confirms the finding with an experiment. It is null if no
+            experiment is available, for example because wktriage cannot repeat the run. To confirm
+            a change since an earlier run, use the verdict's ``changes.command`` instead.
     """
 
     gain: MostGain
@@ -136,11 +150,17 @@ class WorthFixing(MeasuredLine):
 
 
 class ChangedCost(TypedDict):
-    """A cost per message (or the total live_heap) in the reference run and in this run.
+    """A comparison of one cost, such as CPU time, between this run and an earlier reference run.
 
-    If by_function is true, profiles were compared, and resolution is the smallest cost at which a
-    new function is detected. For a latency, rose is true if the increase exceeds the noise or a
-    longer wait was found.
+    Resource costs are per message, except for "live_heap", which is a total.
+
+    Attributes:
+        before: The value in the reference run.
+        now: The value in this run.
+        by_function: Whether profiles were used to compare individual functions.
+        resolution: The smallest cost that a new function must have to be detected.
+        rose: Whether a latency increased by more than the measurement noise. It is also true if a
+            specific wait in the code became longer.
     """
 
     name: CostName
@@ -152,12 +172,18 @@ class ChangedCost(TypedDict):
 
 
 class ChangedFunction(TypedDict):
-    """A function whose cost changed, including callees that are not listed separately.
+    """A function whose cost differs between this run and an earlier reference run.
 
-    The field change excludes the drift common to all functions, and error is its standard
-    deviation. If callee is set, it accounts for most of the change. Callers are listed nearest
-    first. The file is empty if the cost fell. The field wait is set for changes on the critical
-    path.
+    The cost includes calls to other functions, unless those functions have their own entries.
+
+    Attributes:
+        file: The source file of the function. It is empty if the cost decreased.
+        callee: The called function that causes most of the change, or an empty string.
+        callers: The calling functions, starting with the direct caller.
+        change: The difference in cost. Effects that apply to all functions alike, such as a slower
+            machine, are subtracted.
+        error: The standard error of the difference.
+        wait: Details of the changed wait, if the change was found in execution traces.
     """
 
     cost: CostName
@@ -174,10 +200,13 @@ class ChangedFunction(TypedDict):
 
 
 class Changes(TypedDict):
-    """The differences between this run and its reference run.
+    """The differences between this run and an earlier healthy run with the same load.
 
-    The field edited is true if the reference had uncommitted changes. Run the command to confirm
-    the differences.
+    Attributes:
+        reference: The id of the earlier run.
+        commit: The git commit that the earlier run tested.
+        edited: Whether the code of the earlier run had uncommitted changes.
+        command: A shell command that confirms the differences.
     """
 
     reference: str
@@ -190,7 +219,10 @@ class Changes(TypedDict):
 
 
 class WalkStep(TypedDict):
-    """A step from the symptom to the cause, with the latency in seconds that it explains."""
+    """One step in the reasoning that leads from a symptom to its cause.
+
+    The ``seconds`` field is the amount of latency that this step explains.
+    """
 
     level: Level
     name: str
@@ -200,7 +232,7 @@ class WalkStep(TypedDict):
 
 
 class Reason(TypedDict):
-    """A claim with its evidence."""
+    """A statement that supports the verdict, with references to the evidence."""
 
     rule: str
     text: Text
@@ -208,7 +240,7 @@ class Reason(TypedDict):
 
 
 class Alternative(TypedDict):
-    """Another category, and why it was ruled out."""
+    """A problem category that was not chosen for the verdict, and the reason for rejecting it."""
 
     category: CategoryName
     confidence: Share
@@ -216,9 +248,9 @@ class Alternative(TypedDict):
 
 
 class Unknown(TypedDict):
-    """Missing evidence that could have changed the verdict: a signal, or a whole check.
+    """A measurement or check that lacked evidence and could have changed the verdict.
 
-    If due is true, the check is required, and the run cannot be healthy without it.
+    If ``due`` is true, the check is mandatory, so the run cannot be reported as healthy.
     """
 
     signal: str | None
@@ -229,7 +261,10 @@ class Unknown(TypedDict):
 
 
 class HardStop(TypedDict):
-    """What must not be done after this run."""
+    """A rule that blocks a conclusion or a tuning step until a more basic problem is solved.
+
+    For example, you should not tune performance while the cluster fails its smoke test.
+    """
 
     id: StopName
     text: Text
@@ -275,7 +310,7 @@ NextExperiment = TypedDict(
 
 
 class FixCondition(TypedDict):
-    """A condition for changing code."""
+    """A requirement that must be met before wktriage recommends changing the server's code."""
 
     id: str
     met: Literal["yes", "no", "unknown"]
@@ -283,7 +318,7 @@ class FixCondition(TypedDict):
 
 
 class Eligibility(TypedDict):
-    """Whether code may be changed."""
+    """The decision on whether the evidence justifies a change to the server's code."""
 
     eligible: bool
     code_change_needed: Literal["yes", "no"]
@@ -304,7 +339,10 @@ class ChangedSetting(TypedDict):
 
 
 class Criterion(TypedDict):
-    """A success criterion; whether it is met may be unknown."""
+    """One success criterion of a scenario, with its limit and the measured value.
+
+    The ``met`` field is null if there was not enough evidence to check the criterion.
+    """
 
     signal: str
     title: Text
@@ -314,7 +352,7 @@ class Criterion(TypedDict):
 
 
 class RunScenario(TypedDict):
-    """What was run."""
+    """The scenario that a run used, including its workload and success criteria."""
 
     name: str
     workload: dict[str, Any]
@@ -324,7 +362,16 @@ class RunScenario(TypedDict):
 
 
 class Impact(TypedDict):
-    """What users noticed, as shares of the offered messages."""
+    """The problems that users would have noticed during a run, such as failed or slow sends.
+
+    Attributes:
+        kind: The main problem.
+        missed: The kinds of problem that were severe enough to fail a success criterion.
+        signs: The names of the measurements that failed a criterion.
+        shares: The fraction of messages that each kind of problem affected, or null if unknown.
+        since: The latest possible start time of the problem.
+        since_not_before: The earliest possible start time of the problem.
+    """
 
     kind: Annotated[
         str,
@@ -348,11 +395,15 @@ class Impact(TypedDict):
 
 
 class CountedStep(TypedDict):
-    """A step from sender to receiver, with the deliveries counted during the measurement.
+    """The number of deliveries that reached one step on the way from sender to receiver.
 
-    The difference is relative to the previous step with a known count. The tolerance allows for
-    deliveries in flight. adds_up is true if the difference is within the tolerance, and null if it
-    was not checked.
+    Comparing consecutive steps shows where deliveries were lost or duplicated.
+
+    Attributes:
+        deliveries: The count during the measurement, or null if unknown.
+        difference: The change in the count since the previous step that has a known count.
+        tolerance: The largest difference that deliveries still in flight can explain.
+        adds_up: Whether the difference is within the tolerance, or null if it was not checked.
     """
 
     step: DeliveryStep
@@ -365,7 +416,10 @@ class CountedStep(TypedDict):
 
 
 class MiscountedStep(TypedDict):
-    """The number and share of deliveries that were lost or duplicated before a step."""
+    """Deliveries that were lost or duplicated on the way from sender to receiver.
+
+    The ``step`` field names the delivery step at which the wrong count was noticed.
+    """
 
     kind: Literal["lost", "repeated"]
     step: DeliveryStep
@@ -378,7 +432,15 @@ class MiscountedStep(TypedDict):
 
 
 class MissingRoutes(TypedDict):
-    """The peak number of users without a presence route, and when all routes were restored."""
+    """A period in which connected users received no messages because they had no presence route.
+
+    A presence route is WuKongIM's record of the node that a user is connected to.
+
+    Attributes:
+        users: The highest number of users without a route.
+        connected: The total number of connected users at that moment.
+        back: The time at which all routes were restored, or null if they were not restored.
+    """
 
     users: int
     connected: int
@@ -389,7 +451,11 @@ class MissingRoutes(TypedDict):
 
 
 class DeliveryAccount(TypedDict):
-    """The delivery counts of acknowledged messages. The steps are empty if counting failed."""
+    """The result of checking whether acknowledged messages reached their receivers.
+
+    Deliveries are counted at each step between sender and receiver. The ``steps`` list is empty if
+    the deliveries could not be counted.
+    """
 
     acknowledged: int | None
     steps: list[CountedStep]
@@ -398,7 +464,7 @@ class DeliveryAccount(TypedDict):
 
 
 class SignalComparison(TypedDict):
-    """A signal compared with a threshold."""
+    """The result of comparing a measured value with a threshold, such as ``send_errors > 0``."""
 
     signal: str
     node: str | None
@@ -410,7 +476,14 @@ class SignalComparison(TypedDict):
 
 
 class CheckedCause(TypedDict):
-    """A known cause, with the signal comparisons that were used to check it."""
+    """The result of testing a run for one known cause, such as a full disk.
+
+    Attributes:
+        element: The name of the cause.
+        result: "cause" if the verdict blames this cause, and "holds" if it was detected but not
+            blamed. The result is "no" if it was ruled out, and "unknown" if evidence is missing.
+        comparisons: The measured values and the thresholds that they were compared with.
+    """
 
     element: Text
     title: Text
@@ -422,7 +495,10 @@ class CheckedCause(TypedDict):
 
 
 class Measurement(TypedDict):
-    """A signal of the run, and of each node."""
+    """The value of one signal, which is a named measurement such as ``send_errors``.
+
+    The ``value`` field describes the whole run. The ``nodes`` field has the value for each node.
+    """
 
     unit: str
     value: Value
@@ -432,7 +508,7 @@ class Measurement(TypedDict):
 
 
 class StageTime(TypedDict):
-    """The mean time in seconds that a message spends in one stage."""
+    """The mean time that a message spends in one processing stage of the server, in seconds."""
 
     stage: Text
     title: Text
@@ -443,7 +519,7 @@ class StageTime(TypedDict):
 
 
 class Failures(TypedDict):
-    """The failures that one node counted in one place."""
+    """The number of failures that a node reported for one part of its message processing."""
 
     where: Text
     node: Text
@@ -452,7 +528,7 @@ class Failures(TypedDict):
 
 
 class Times(TypedDict):
-    """The latency breakdown."""
+    """The mean send latency (``whole_s``, in seconds), split into processing stages."""
 
     whole_s: float | None
     stages: list[StageTime]
@@ -463,11 +539,15 @@ Party = Literal["servers", "load_generator", "machine", "nobody", "unknown"]
 
 
 class GateAnswer(TypedDict):
-    """The analysis of a run of WuKongIM's gate. The outcome is the gate's own result.
+    """The analysis of a gate run. The gate is the load test that WuKongIM runs in its own CI.
 
-    The texts state which thresholds were not met (criteria), what is at fault (fault), where
-    wktriage disagrees with the gate (disagreement), and what changed since the reference run
-    (changed). All except criteria may be empty.
+    Attributes:
+        outcome: The result that the gate itself reported.
+        at_fault: The part of the test setup that is responsible for a failure.
+        criteria: A text that says which thresholds were not met.
+        fault: A text that explains the failure. It can be empty.
+        disagreement: A text that says where wktriage disagrees with the gate. It can be empty.
+        changed: A text that describes the changes since an earlier run. It can be empty.
     """
 
     outcome: str | None
@@ -479,7 +559,12 @@ class GateAnswer(TypedDict):
 
 
 class Verdict(TypedDict):
-    """The result of the analysis. A confidence of 0.85 means likely, and 0.5 means possible."""
+    """The result of analyzing a run, as stored in verdict.json.
+
+    A verdict says whether the run was healthy, what caused any problem, and what to do next. The
+    ``confidence`` field ranges from 0 to 1. A cause is reported as "likely" at 0.85 and as
+    "possible" at 0.5.
+    """
 
     schema_version: Literal[2]
     bundle: Text

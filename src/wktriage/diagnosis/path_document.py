@@ -7,16 +7,27 @@ from wktriage.profiles.path_costs import Measure
 
 
 class PathTimes(TypedDict):
-    """The mean latency of the slowest 2 % of the messages, and of all others (typical)."""
+    """The mean time per message in seconds, for typical messages and for slow messages.
+
+    Attributes:
+        typical: The mean for the fastest 98 % of the messages.
+        slowest: The mean for the slowest 2 % of the messages.
+    """
 
     typical: float
     slowest: float
 
 
 class PathLine(TypedDict):
-    """The time that a function spends on one kind of activity, and the line that takes longest.
+    """The latency that a function adds through one activity, such as waiting for a lock.
 
-    If function is empty, the entry is the total of this kind for all unlisted functions.
+    Attributes:
+        kind: The activity.
+        function: The name of the function. An entry with an empty name is the total for all
+            functions that are not listed individually.
+        line: The source line at which the function spends the most time on this activity.
+        now: The times in this run.
+        before: The times in the earlier reference run, if available.
     """
 
     kind: PieceKind
@@ -28,9 +39,14 @@ class PathLine(TypedDict):
 
 
 class ChangedWait(TypedDict):
-    """A function whose mean time, tail time or number of waits changed.
+    """A change in how long or how often a function waits, compared with an earlier run.
 
-    The measure "order" counts how often the function starts a step only after another has ended.
+    The ``measure`` field says which quantity changed:
+
+    - "time" is the waiting time of a typical message, in seconds.
+    - "tail" is the waiting time of a slow message, in seconds.
+    - "count" is the number of waits per message.
+    - "order" is the number of sequential (not parallel) requests per message.
     """
 
     function: str
@@ -41,10 +57,15 @@ class ChangedWait(TypedDict):
 
 
 class JourneyPath(TypedDict):
-    """The critical path of sends or of deliveries. The times of its lines sum to its latency.
+    """A breakdown of the send or delivery latency by function, based on Go execution traces.
 
-    The field slower is true if the typical latency rose by more than the noise. A slower machine
-    can also cause that.
+    Attributes:
+        journey: Whether the breakdown describes sends or deliveries.
+        now: The latency in this run.
+        before: The latency in the earlier reference run, if available.
+        slower: Whether the typical latency rose by more than the measurement noise. The reason can
+            be slower code or a slower machine.
+        lines: The time spent in each function. These times add up to the latency.
     """
 
     journey: Journey
@@ -58,13 +79,18 @@ class JourneyPath(TypedDict):
 
 
 class CriticalPath(TypedDict):
-    """The results from execution traces. The field unknown describes what they cannot show.
+    """The work and waits that determine message latency, according to Go execution traces.
 
-    covers_run is true if the paths explain the latency during the measurement. version_recognized
-    is false if the traces show traffic but not the known server functions. clock_uncertainty is the
-    possible error of a one-way network time after aligning traces from different hosts. If both
-    sends and a link between nodes became slower, slower_network has the network time of a send
-    before and now.
+    Attributes:
+        journeys: The latency breakdowns for sends and for deliveries.
+        covers_run: Whether the traces explain the latency that was measured during the run.
+        version_recognized: False if the traces show traffic but lack the server functions that
+            wktriage looks for.
+        clock_uncertainty: The possible error of a one-way network time, in seconds. The error
+            arises because traces from different hosts use different clocks.
+        slower_network: The network time of a send in the earlier reference run and in this run. It
+            is set only if sends became slower and a link between nodes also became slower.
+        unknown: Descriptions of the information that the traces could not provide.
     """
 
     journeys: list[JourneyPath]

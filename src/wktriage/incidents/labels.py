@@ -18,16 +18,20 @@ _FORMER = {"must_cite": "nodes"}
 
 
 class Label(Declared, frozen=True):
-    """The ground truth for one recorded run, against which verdicts are scored.
+    """The correct diagnosis of a recorded run, which is used to measure the accuracy of verdicts.
 
-    ``label`` is the correct category, and ``also_ok`` lists acceptable alternatives. A verdict must
-    name the ``nodes``. ``element`` describes the faulty part, and ``components`` lists the
-    acceptable components (empty if unclear). For a code defect, the verdict must name one of the
-    ``functions`` or the ``error``.
-
-    ``fault_at_s`` is the number of seconds from the first status sample to the injected fault, if
-    any. ``checks`` lists the checks that confirmed the fault's effect. ``treatments`` lists
-    recordings of the same run with exactly one variable changed.
+    Attributes:
+        label: The correct verdict category.
+        also_ok: Other categories that are accepted as correct.
+        nodes: The nodes that the verdict must name.
+        fault_at_s: The seconds from the first status sample to the injected fault, if any.
+        checks: The checks that confirmed that the fault took effect.
+        element: A description of the faulty part.
+        components: The components that the verdict may blame. The list is empty if the responsible
+            component is unclear.
+        functions: The functions that contain a code defect. The verdict must name one of them.
+        error: An error message that the verdict can name instead of a function.
+        treatments: Recordings that repeat this run with exactly one variable changed.
     """
 
     bundle: Annotated[str, Meta(pattern=ID)]

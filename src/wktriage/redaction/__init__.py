@@ -64,14 +64,14 @@ _BASE64_LINE = re.compile(rb"[A-Za-z0-9+/=]{1,80}\s*")
 
 
 class Rule(TypedDict):
-    """A reason to hide something."""
+    """The id and description of a rule for removing secrets from evidence."""
 
     id: str
     text: str
 
 
 class Redacted(TypedDict):
-    """How many secrets a rule hid in a file."""
+    """The number of secrets that one redaction rule removed from one file."""
 
     file: str
     rule: str
@@ -79,7 +79,10 @@ class Redacted(TypedDict):
 
 
 class Redactions(TypedDict):
-    """Which rule hid how many secrets in which file; never the secret."""
+    """The contents of redaction.json, which reports how many secrets were removed from each file.
+
+    The report never contains the secrets themselves.
+    """
 
     schema_version: Literal[1]
     files_scanned: Count

@@ -19,11 +19,14 @@ CHURN_SECONDS = 10
 
 
 class Shape(Declared, frozen=True):
-    """Additional load settings from the ``wkbench`` key of a scenario.
+    """Additional load settings from the ``wkbench`` key of a scenario file.
 
-    ``members_online`` is the fraction of each group's members that is online. The remaining members
-    come from a pool of ``offline_users`` users that never connect. ``churn`` is the fraction of
-    users that reconnects every ten seconds.
+    Attributes:
+        payload_bytes: The size of each message's payload.
+        offline_users: The number of users that never connect. Groups take their offline members
+            from this pool.
+        members_online: The fraction of each group's members that is online.
+        churn: The fraction of users that reconnects every ten seconds.
     """
 
     payload_bytes: Annotated[int, Meta(ge=1)] = 128

@@ -29,12 +29,18 @@ Name = Annotated[str, Meta(pattern=r"^[a-z0-9][a-z0-9-]{0,40}$")]
 
 
 class Scenario(Declared, frozen=True):
-    """A scenario: a workload, its purpose and its success criteria.
+    """A named workload and its success criteria, as defined in ``scenarios/<name>.yml``.
 
-    ``duration`` (in seconds) and ``mode`` are defaults that the user can override. ``success`` is a
-    predicate over signals. ``isolates`` lists simpler scenarios to try when a mixed scenario fails.
-    If ``wkbench`` is set, ``wkbench run`` generates the load instead of ``dev-sim``.
-    ``verifying_client`` and ``membership_changes`` enable the options of the same name.
+    Attributes:
+        isolates: Simpler scenarios to try if this scenario fails, to find the responsible traffic.
+        duration: The default length of the measurement, in seconds.
+        success: The conditions that the measurements of a healthy run must meet.
+        mode: Whether the cluster starts empty ("clean") or keeps earlier data ("accumulated"). The
+            user can override the mode.
+        wkbench: Settings for the ``wkbench run`` load generator. Without this key, ``dev-sim``
+            generates the load.
+        verifying_client: Whether to run a client that checks every message that it sends.
+        membership_changes: Whether that client also adds and removes group members.
     """
 
     name: Name

@@ -11,13 +11,19 @@ from wktriage.request.dimensions import TEST_SIZE_FACTOR
 
 
 class RunCitation(Cited):
-    """A reference to a place in the evidence, with the id of the run that it is from."""
+    """A reference to evidence from one of several runs. ``bundle`` is the id of the run."""
 
     bundle: str
 
 
 class BlockCount(msgspec.Struct, frozen=True):
-    """A block of code, and how often it ran on all nodes at each size."""
+    """The execution counts of one block of Go code in a scaling test.
+
+    Attributes:
+        first: The first source line of the block.
+        last: The last source line of the block.
+        counts: One count for each tested workload size. Each count is the total for all nodes.
+    """
 
     first: int
     last: int
@@ -25,12 +31,18 @@ class BlockCount(msgspec.Struct, frozen=True):
 
 
 class GrowthEntry(msgspec.Struct, frozen=True):
-    """The cost of a line of code at each size.
+    """Describes how the cost of a line of code grows with a size, such as the number of users.
 
-    ``values`` has one cost per size, in ``unit``. Counts of recurring work are scaled to a run that
-    lasts ``seconds``. ``share`` is the fraction of this kind of cost that the line and its
-    ``helpers`` cause at the largest size. For RPCs and commits, ``label`` names the service or
-    store. If no function is known to make them, ``function`` is empty and ``line`` is 0.
+    Attributes:
+        function: The name of the function. If the cost could not be attributed to a function, the
+            name is empty and the line number is 0.
+        exponent: The measured growth, where 1 is linear and 2 is quadratic.
+        values: The cost at each tested size.
+        unit: The unit of the costs.
+        share: The fraction of the total cost that this line and its helper functions cause at the
+            largest size.
+        label: The name of the service or store, if the cost is a number of RPCs or commits.
+        seconds: The run duration to which the counts of recurring work were normalized.
     """
 
     kind: MeterKind

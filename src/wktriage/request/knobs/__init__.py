@@ -25,12 +25,15 @@ Name = Annotated[str, Meta(pattern="^[a-z0-9_]+$")]
 
 
 class Knob(Declared, frozen=True):
-    """A variable that an experiment may change.
+    """A setting that an experiment can change, such as the message rate.
 
-    ``kind`` is "workload" for a simulator setting, "config" for a node setting, or "code" for the
-    git revision. ``env`` is the environment variable that the knob sets. ``min`` and ``max`` limit
-    its values in experiments, and are in seconds for durations. Workload knobs take their type and
-    environment variable from ``workload.TABLE``.
+    Attributes:
+        kind: "workload" for a load generator setting, "config" for a node setting, or "code" for
+            the git revision.
+        env: The environment variable that holds the setting. For a workload knob, the variable and
+            its type are copied from ``workload.TABLE``.
+        minimum: The lowest value to try (``min`` in YAML). Durations are in seconds.
+        maximum: The highest value to try (``max`` in YAML).
     """
 
     name: Name
@@ -47,7 +50,7 @@ class Knob(Declared, frozen=True):
 
 
 class KnobFile(Declared, frozen=True):
-    """The contents of knobs/workload.yml, node.yml or code.yml: what experiments may change."""
+    """A YAML file, such as knobs/node.yml, that lists settings that experiments can change."""
 
     schema_version: Literal[1]
     kind: Literal["workload", "config", "code"]
@@ -55,12 +58,14 @@ class KnobFile(Declared, frozen=True):
 
 
 class StateChange(Declared, frozen=True, tag_field="kind", tag="state"):
-    """An experiment that changes the environment of a run, or its scenario, mode or duration.
+    """An experiment that changes the environment, scenario, mode or duration of a run.
 
-    ``person`` describes a manual step for the user. ``check`` is a predicate over signals that
-    verifies this step in the next run. If ``in_code`` is true, the hypothesis concerns a source
-    line, which ``investigate`` can test first. ``spread`` multiplies the number of channels while
-    the total load stays the same.
+    Attributes:
+        person: Instructions for a change that the user must make by hand.
+        check: A condition that is tested in the next run to verify that the user made the change.
+        in_code: Whether a line of source code is suspected. If so, the ``investigate`` command can
+            test that line first.
+        spread: The factor by which to multiply the number of channels. The total load is unchanged.
     """
 
     variable: str
@@ -91,23 +96,29 @@ class LightLoad(Declared, frozen=True, tag_field="kind", tag="light_load"):
 
 
 class TwoBuilds(Declared, frozen=True, tag_field="kind", tag="regress"):
-    """An experiment that compares two builds; ``action`` is the instruction that the user reads."""
+    """An experiment that compares two builds of the server.
+
+    ``action`` is the instruction that the user reads.
+    """
 
     action: str
 
 
 class Recur(Declared, frozen=True, tag_field="kind", tag="recur"):
-    """No experiment: the run is repeated unchanged, to see whether the problem comes back."""
+    """A plan to repeat a run without changes, to see whether the problem occurs again."""
 
 
 class SettledStart(Declared, frozen=True, tag_field="kind", tag="settled_start"):
-    """An experiment that lets the cluster settle first. ``action`` is shown to the user."""
+    """An experiment that waits for a new cluster to become stable before applying load.
+
+    ``action`` is the instruction that the user reads.
+    """
 
     action: str
 
 
 class NoChange(Declared, frozen=True, tag_field="kind", tag="none"):
-    """No experiment is needed; ``variable``, ``from`` and ``to`` are only shown."""
+    """A placeholder for a hypothesis that needs no experiment. Its fields are only displayed."""
 
     variable: str
     to: str
@@ -123,9 +134,13 @@ class OwnWorkload(Declared, frozen=True, tag_field="kind", tag="own"):
 
 
 class WorkloadChange(Declared, frozen=True, tag_field="kind", tag="workload"):
-    """An experiment that changes one workload knob: ``to`` a value, or by a ``factor``.
+    """An experiment that changes one workload setting, such as the message rate.
 
-    ``least`` is the lower limit for the result of ``factor``.
+    Attributes:
+        knob: The name of the setting.
+        to: The new value. Specify either this field or ``factor``.
+        factor: The number by which to multiply the current value.
+        least: A lower limit for the multiplied value.
     """
 
     knob: str
@@ -146,10 +161,12 @@ class ConfigChange(Declared, frozen=True, tag_field="kind", tag="config"):
 
 
 class HypothesisEntry(Declared, frozen=True):
-    """A hypothesis and the experiment that can refute it.
+    """A suspected cause of a problem, and the experiment that can refute it.
 
-    The texts use the same template syntax as the cause files. ``attached`` is used instead for an
-    attached cluster, whose load wktriage cannot change.
+    The text fields are templates, with the same syntax as the messages in ``causes/*.yml``.
+
+    wktriage cannot change the load on a cluster that it only observes. The ``attached`` field names
+    another hypothesis to use for such a cluster.
     """
 
     statement: Purpose
@@ -173,7 +190,7 @@ class HypothesisEntry(Declared, frozen=True):
 
 
 class Hypotheses(Declared, frozen=True):
-    """The contents of knobs/hypotheses.yml: each hypothesis by its name."""
+    """The contents of knobs/hypotheses.yml, which maps names to hypothesis definitions."""
 
     schema_version: Literal[1]
     hypotheses: dict[str, HypothesisEntry]

@@ -38,37 +38,47 @@ events come before conclusions from measurements, and causes of slow stages come
 
 
 class Clause(Declared, frozen=True):
-    """A sentence of a cause's message (``say``) that is only shown if its condition holds."""
+    """An optional sentence in the description of a cause.
+
+    The text in the ``say`` key is shown only when the condition in the ``if`` key is true.
+    """
 
     if_: str = msgspec.field(name="if")
     say: Purpose = ""
 
 
 class Everywhere(Declared, frozen=True):
-    """Category and component if the cause holds on all nodes, so that no single one is at fault."""
+    """The category and component to report when a cause is detected on every node.
+
+    In that situation, no single node is at fault, so the cause's usual classification would be
+    misleading. The category is replaced only if the symptom is "capacity".
+    """
 
     category: CategoryName
     component: ComponentName
 
 
 class CauseEntry(Declared, frozen=True):
-    """One cause, as written in its YAML file.
+    """The YAML definition of a known cause of problems, such as a full disk.
 
     Attributes:
-        when: The condition that detects the cause. It applies to each node if ``node`` is set, and
-            otherwise to the run.
-        nodes: Per-node conditions that find the nodes at fault if ``when`` applies to the run. The
-            first condition that matches any node is used.
-        category: The verdict's category for each kind of symptom.
-        message: The sentences to show. A sentence with an unknown or zero value is omitted.
-        incidents: Recorded runs or published findings (tests/fixtures/findings.yml) with this
-            cause. The suffix ``/plain`` converts a run to the layout of WuKongIM's script.
-        serves: The stages that the cause slows down.
-        seconds: The signal with the mean time that a message spends on the cause.
-        by_load: Whether load or contention is the problem.
-        inferred: Whether the event is deduced from the nodes' behaviour instead of recorded.
-        consequence: Whether another problem can have this effect. For example, slow code makes a
-            pool busy. If that problem is found, it is reported as the cause instead.
+        element: The name of the cause.
+        when: The condition that detects the cause, such as ``send_errors > 0``.
+        node: Whether the condition is evaluated for each node instead of for the whole run.
+        nodes: Additional conditions that identify the faulty nodes after the cause was detected for
+            the whole run. The first condition that matches any node is used.
+        category: The verdict category to report for each kind of symptom.
+        message: The sentences that describe the cause to the user. A sentence is omitted if it
+            contains an unknown or zero value.
+        incidents: The names of recorded runs or published findings (tests/fixtures/findings.yml)
+            that have this cause. If a name ends in ``/plain``, the run is first converted to the
+            file layout of WuKongIM's own script.
+        serves: The message processing stages that the cause slows down.
+        seconds: The name of the signal that measures the mean delay per message.
+        by_load: Whether the cause results from high load or contention.
+        inferred: Whether the cause is deduced from the nodes' behavior, without a direct record.
+        consequence: Whether the cause can be a side effect of another problem. For example, slow
+            code makes a worker pool busy. If the other problem is found, it is reported instead.
     """
 
     element: Annotated[str, Meta(pattern="^[a-z_]+$")]
@@ -90,7 +100,7 @@ class CauseEntry(Declared, frozen=True):
 
 
 class CauseFile(Declared, frozen=True):
-    """causes/<kind>.yml."""
+    """The contents of a ``causes/<kind>.yml`` file, which defines known causes of problems."""
 
     schema_version: Literal[1]
     causes: Annotated[tuple[CauseEntry, ...], Meta(min_length=1)]
