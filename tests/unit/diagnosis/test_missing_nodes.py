@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from tests.support import signalfakes
-from tests.support.recorded import NODES, T0, Scenario, at, gateway
+from tests.support.recorded import NODES, T0, Scenario, at, exposition, gateway
 from tests.support.verdictfakes import verdict_with
 
 from wktriage.diagnosis.decision import requirements
@@ -129,3 +129,15 @@ def test_the_next_look_keeps_the_verifying_client(tmp_path: Path, client: dict[s
     cluster.files["fingerprint.json"]["inputs"]["verification"] = client
     command = analyze(cluster.bundle())["next_experiment"]["command"]
     assert ("--verifying-client" in command) == bool(client)
+
+
+@pytest.mark.parametrize("family", ["frame_handle", "dispatch_wait"])
+@pytest.mark.parametrize("part", ["bucket", "sum", "count"])
+def test_an_incomplete_histogram_is_not_fast(tmp_path: Path, family: str, part: str) -> None:
+    cluster = attached(tmp_path, {})
+    for file, sends in (("node2-before", 10.0 * START), ("node2", 10.0 * END)):
+        lost = f"{family}_duration_seconds_{part}"
+        kept = {series: value for series, value in gateway(sends).items() if lost not in series}
+        cluster.files[f"metrics/{file}.prom"] = exposition(kept)
+    assert analyze(cluster.bundle())["category"] == "insufficient_evidence"
+    assert cluster.signals().value("sends_slow_share", "wk-node2") is None

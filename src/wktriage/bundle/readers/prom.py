@@ -263,15 +263,20 @@ class Histogram:
         """The mean of the observations, or None if the histogram is empty."""
         return self.total / self.count if self.count > 0 else None
 
+    @property
+    def lacks_buckets(self) -> bool:
+        """Whether some observations are in no bucket. Prometheus can be set to drop buckets."""
+        return sum(inside for _, inside in self.buckets) < self.count - 0.5
+
     def quantile(self, q: float) -> float | None:
         """Estimate a quantile by linear interpolation, as Prometheus does.
 
         If the quantile falls in the +Inf bucket, the highest finite bucket bound is returned.
 
         Returns None if there are too few observations for a meaningful estimate. For example,
-        ``q=0.99`` requires at least 100 observations.
+        ``q=0.99`` requires at least 100 observations. Also returns None if buckets are missing.
         """
-        if self.count * (1 - q) < 1 - 1e-9 or not self.buckets:
+        if self.count * (1 - q) < 1 - 1e-9 or self.lacks_buckets:
             return None
         rank = q * self.count
         seen = 0.0
@@ -288,9 +293,9 @@ class Histogram:
         """Return the fraction (0 to 1) of the observations that are greater than ``bound``.
 
         Only buckets that lie entirely above the bound are counted, so the true fraction can be
-        higher. Returns None if the histogram is empty.
+        higher. Returns None if the histogram is empty or lacks buckets.
         """
-        if self.count <= 0:
+        if self.count <= 0 or self.lacks_buckets:
             return None
         lower, above = 0.0, 0.0
         for upper, inside in self.buckets:
@@ -375,7 +380,7 @@ def _cumulative(
     buckets: dict[tuple[tuple[str, str], ...], dict[float, float]] = {}
     for point in scrape.points(family, **labels):
         key = tuple(sorted([pair for pair in point.labels.items() if pair[0] != "le"]))
-        entry = counts.setdefault(key, [0.0, 0.0])
+        entry = counts.setdefault(key, [math.nan, math.nan])
         if point.name.endswith("_bucket"):
             try:
                 bound = float(point.labels.get("le", "nan"))
@@ -387,6 +392,8 @@ def _cumulative(
             entry[0] = point.value
         elif point.name.endswith("_sum"):
             entry[1] = point.value
+    if any(math.isnan(value) for entry in counts.values() for value in entry):
+        return None
     # The +Inf bucket must equal the count.
     if any(counts[key][0] != inside.get(math.inf) for key, inside in buckets.items()):
         return None

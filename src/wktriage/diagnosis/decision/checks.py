@@ -36,6 +36,13 @@ DELIVERIES = (metrics.DELIVERY, metrics.DELIVERY_QUEUE, metrics.DELIVERED, metri
 CONNECTIONS = (metrics.ACTIVE, metrics.STARTED)
 """The metric families that every node must export for these checks."""
 
+_HISTOGRAMS: Mapping[str, metrics.Labels] = {
+    metrics.SEND: {"frame_type": "SEND"},
+    metrics.DISPATCH_WAIT: {},
+    metrics.DELIVERY: {},
+}
+"""The required histograms, with the labels of the series that must be intact."""
+
 MIN_SAMPLED_SECONDS = leaks.SHORTEST_LEAK_S + 10
 """The shortest window, in seconds, for which leak detection is required. The extra 10 s allow the
 first and last goroutine samples to be 5 s from the ends of the window."""
@@ -356,8 +363,9 @@ class _Evidence:
         scrapes = self.scrapes
         if missing := [name for family in needed if (name := scrapes.missing(node).get(family))]:
             return Lack("not_exported", missing)
-        ends = (scrapes.ends(node, family) for family in needed)
-        if why := next((why for why in ends if isinstance(why, str)), ""):
+        read: list[object] = [scrapes.ends(node, family) for family in needed]
+        read += (scrapes.histogram(node, f, _HISTOGRAMS[f]) for f in needed if f in _HISTOGRAMS)
+        if why := next((why for why in read if isinstance(why, str)), ""):
             return Lack("unreadable_scrape", detail=why)
         # Periodic scrapes can replace the first and last scrape, but miss part of the window.
         if scrapes.after(node) is None:

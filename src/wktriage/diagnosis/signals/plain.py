@@ -26,7 +26,11 @@ mean."""
 
 
 def _histogram(source: MetricSource, ctx: Context, node: str = "") -> Found:
-    """Return a value from a histogram of one node, or of all nodes together."""
+    """Return a value from a histogram of one node, or of all nodes together.
+
+    Nodes without a usable histogram are skipped, so that one failed node does not hide the others.
+    If a node's send latency is skipped, ``decision/checks.py`` prevents a healthy verdict.
+    """
     pooled = waits = EMPTY
     cites: list[Citation] = []
     why = "the metric has too few observations during the measurement"
@@ -41,6 +45,8 @@ def _histogram(source: MetricSource, ctx: Context, node: str = "") -> Found:
         if observed.count:
             here = ctx.metrics.cite_histogram(name, source.family, source.labels)
             cites += here if node else here[:2]
+    if pooled.lacks_buckets or waits.lacks_buckets:
+        why = "the buckets of the histogram are missing"
     value = figure(source.value, pooled, waits)
     return why if value is None else Seen(value, cites)
 
@@ -58,6 +64,8 @@ def figure(value: str, observed: Histogram, waited: Histogram) -> float | None:
     """
     if value == "mean":
         return None if observed.mean is None else observed.mean + (waited.mean or 0.0)
+    if observed.lacks_buckets or waited.lacks_buckets:
+        return None
     if value == "p99":
         p99 = observed.quantile(0.99)
         return None if p99 is None else max(p99, waited.quantile(0.99) or 0.0)
