@@ -655,3 +655,21 @@ def test_the_sample_that_closes_a_window_shows_that_its_counters_moved(tmp_path:
     signals = Scenario(tmp_path, files={"window.json": window}).signals()
     assert signals.get("counters_moved").value is True
     assert signals.get("messages_sent").value == 100
+
+
+@pytest.mark.parametrize(
+    ("family", "signal", "node"),
+    [
+        ("storage_commit_request_duration_seconds_count", "storage_errors", "wk-node2"),
+        ("storage_commit_request_duration_seconds_count", "storage_errors", None),
+        ("delivery_push_rpc_total", "push_errors_to", "wk-node1"),
+    ],
+)
+def test_a_vanished_error_series_is_not_zero(
+    tmp_path: Path, family: str, signal: str, node: str | None
+) -> None:
+    def scrape(name: str, when: str) -> dict[str, float]:
+        results = ["ok"] if (name, when) == ("wk-node2", "after") else ["ok", "error"]
+        return {f'{P}{family}{{result="{result}",target_node="1"}}': 5 for result in results}
+
+    assert Scenario(tmp_path, scrape=scrape).signals().value(signal, node) is None

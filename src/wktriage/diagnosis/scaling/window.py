@@ -148,10 +148,10 @@ def _counted(
     metrics, measured = Metrics.from_bundle(bundle), MeasuredCost()
     for node in bundle.nodes:
         ends, seconds = metrics.ends(node, family), metrics.seconds(node)
-        if isinstance(ends, str) or not seconds:
+        if isinstance(ends, str) or not seconds or (grown := metrics.grown(node, family)) is None:
             return None
         measured.sample = 1 / seconds
-        for growth, point in metrics.grown(node, family):
+        for growth, point in grown:
             is_count = point.series.startswith((f"{family}{{", f"{family}_count"))
             if is_count and point.labels.get("stage") == stage:
                 name = point.labels.get(label, "")

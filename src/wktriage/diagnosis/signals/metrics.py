@@ -337,13 +337,18 @@ class Metrics:
             rates.append(1000 * grown[0] / (int(files[1][1]) - int(files[0][1])))
         return sum(rates) or None
 
-    def grown(self, node: str, family: str) -> list[tuple[float, Point]]:
+    def grown(self, node: str, family: str) -> list[tuple[float, Point]] | None:
         """Return ``(increase, series)`` pairs that show how a counter grew during the measurement.
 
-        The list is empty if the metric is missing or damaged.
+        The result is None if the metric is missing or damaged.
         """
         ends = self.ends(node, family)
-        return [] if isinstance(ends, str) else prom.grown(*ends, family) or []
+        return None if isinstance(ends, str) else prom.grown(*ends, family)
+
+    def lacks(self, node: str, family: str) -> bool:
+        """Return whether a metric is missing or damaged although the node was scraped."""
+        scraped = self.after(node) and (self.before(node) or self.bundle.scraped_once)
+        return family in self.missing(node) or bool(scraped and self.grown(node, family) is None)
 
     def growth_by(self, node: str, family: str, label: str) -> dict[str, float]:
         """Return a counter's increase during the measurement, grouped by the values of one label.
@@ -352,7 +357,7 @@ class Metrics:
         empty if the increase is unknown.
         """
         grown_by: dict[str, float] = defaultdict(float)
-        for growth, point in self.grown(node, family):
+        for growth, point in self.grown(node, family) or ():
             grown_by[point.labels.get(label, "")] += growth
         return dict(grown_by)
 

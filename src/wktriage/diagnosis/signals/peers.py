@@ -65,9 +65,9 @@ def _failure_reports(ctx: Context) -> tuple[dict[str, _FailureReports], list[Cit
     for peer in ctx.nodes:
         others = {node: reports for node, reports in of.items() if node != peer}
         ends = ctx.metrics.ends(peer, PUSHES)
-        if not isinstance(ends, str):
+        if not isinstance(ends, str) and (grown := ctx.metrics.grown(peer, PUSHES)) is not None:
             searched.append(ctx.bundle.cite(ends[1].file))
-            for failed, point in ctx.metrics.grown(peer, PUSHES):
+            for failed, point in grown:
                 target = others.get(ctx.bundle.node_by_id(point.labels.get("target_node")) or "")
                 if target is not None and failed and point.labels.get("result") != "ok":
                     target.pushes += failed
@@ -104,7 +104,7 @@ def _blamed(ctx: Context, node: str) -> Found:
     named = (mine.logged + mine.counted) or searched
     # A peer without the counter may have failed pushes. Omitting citations makes the signal
     # unknown.
-    uncounted = any(PUSHES in ctx.metrics.missing(peer) for peer in ctx.nodes)
+    uncounted = any(ctx.metrics.lacks(peer, PUSHES) for peer in ctx.nodes)
     pushed = mine.counted or ([] if uncounted else searched)
     everything = exact_sum(each.all for each in of.values())
     pushes = exact_sum(each.pushes for each in of.values())

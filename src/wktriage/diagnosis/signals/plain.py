@@ -88,9 +88,11 @@ def _counted(source: MetricSource, ctx: Context, node: str) -> Found:
     ends = ctx.metrics.ends(node, source.family)
     if isinstance(ends, str):
         return ends
+    if (every := ctx.metrics.grown(node, source.family)) is None:
+        return f"{ends[1].file}: {source.family} is damaged"
     grown = [
         (growth, ctx.metrics.cite(ends[1], point))
-        for growth, point in ctx.metrics.grown(node, source.family)
+        for growth, point in every
         if growth > 0 and point.name.endswith("_count") and source.takes(point.labels)
     ]
     cites = [cite for _, cite in grown] or [ctx.bundle.cite(ends[1].file)]
@@ -114,7 +116,7 @@ def _of_cluster(name: str, source: MetricSource, ctx: Context) -> Found:
     # A partial error count still proves errors, but a partial cost would look like a saving.
     for node in ctx.nodes if source.per_message or not combined.value else ():
         signal = ctx.signal(name, node)
-        lacks = source.per_message or source.family in ctx.metrics.missing(node)
+        lacks = source.per_message or ctx.metrics.lacks(node, source.family)
         if lacks and signal.why_unknown:
             return signal.why_unknown
     return combined
