@@ -673,3 +673,14 @@ def test_a_vanished_error_series_is_not_zero(
         return {f'{P}{family}{{result="{result}",target_node="1"}}': 5 for result in results}
 
     assert Scenario(tmp_path, scrape=scrape).signals().value(signal, node) is None
+
+
+def test_growth_of_an_unmeasured_resource_is_unknown(tmp_path: Path) -> None:
+    files: dict[str, Any] = {"window.json": {"valid": True, "start": at(40), "end": at(1000)}}
+    for second in range(40, 1000, 60):
+        scrape = exposition(gateway(second) | {"go_goroutines": 600})
+        files[f"metrics/series/node1/{int(T0 + second)}000.prom"] = scrape
+    found = Scenario(tmp_path, scrape=lambda _node, _when: gateway(1), files=files).signals()
+    assert found.value("node_goroutines_growth", "wk-node1") == "none"
+    assert found.value("node_heap_growth", "wk-node1") is None
+    assert found.value("node_cost_growth", "wk-node1") is None

@@ -209,7 +209,12 @@ def _growth(ctx: Context, node: str) -> Found:
     disks = [host.rows[-1].data.get("disks") for host in ctx.hosts if host.name == homes.get(node)]
     left = room(last, min(memory, default=None), next(iter(disks), None))
     cites = [ctx.bundle.cite(scrape.file) for scrape in (steps[0][2], last)]
-    found = {quantity.signal: Seen("none", cites) for quantity in QUANTITIES}
+    found = {
+        quantity.signal: Seen("none", cites)
+        for quantity, points in history.items()
+        if quantity in QUANTITIES and last.points(quantity.family)
+        if points[-1][0] - points[0][0] >= SHORTEST_GROWTH_S
+    }
     for name, forecast in forecasts(history, left).items():
         found[name] = Seen("steady", cites, fact=forecast)
     heaps = profiles.read(ctx.bundle)[node].heaps[:2]
