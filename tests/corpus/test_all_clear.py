@@ -337,3 +337,14 @@ def test_sends_that_a_full_queue_refuses_are_failed_sends(tmp_path: Path) -> Non
 
     signals = verdict_of(damaged("baseline", refuse, tmp_path))["signals"]
     assert signals["sendack_errors"]["value"] == 90
+
+
+def test_leak_checks_that_new_connections_prevent_are_listed(tmp_path: Path) -> None:
+    def connect(bundle: Path) -> None:
+        file = bundle / "metrics/node2-before.prom"
+        active = r"(?m)^(wukongim_gateway_connections_active\S*) .*"
+        file.write_text(re.sub(active, r"\1 1", file.read_text()))
+
+    verdict = verdict_of(damaged("healthy", connect, tmp_path))
+    listed = {row["check"] for row in verdict["unknown"]}
+    assert {"goroutine_leaks", "heap_leaks"} <= listed - due(verdict)

@@ -166,6 +166,7 @@ def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, 
             of_run(check, why_not)
         else:
             of_nodes(check, lacks)
+            of_nodes(check, evidence.new_connections, may_hide=False)
     of_nodes("metrics", evidence.other_metrics)
     if not evidence.why_no_profiles():
         of_nodes("profiles", evidence.cpu_and_dump)
@@ -411,6 +412,9 @@ class _Evidence:
     def why_no_goroutine_trend(self) -> Lack | None:
         unsampled = None if self._sampled else Lack("goroutines_not_sampled")
         return self.why_no_heap_trend() or unsampled
+
+    def new_connections(self, node: str) -> Lack | None:
+        return Lack("new_connections") if leaks.gained_connections(self.scrapes, node) else None
 
     def goroutine_trend(self, node: str) -> Lack | None:
         samples = profiles.read(self.bundle)[node].through_window

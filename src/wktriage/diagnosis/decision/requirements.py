@@ -48,6 +48,8 @@ WAIVED: Mapping[str, Set[InputKind]] = {
     "not_profiled": {"own_stack", "attached"},
     "no_pprof": {"own_stack", "attached"},
     "short_window": {"own_stack", "attached"},
+    # It is normal that users connect, but their connections look like a leak.
+    "new_connections": {"own_stack", "attached"},
     # An earlier version of our collector recorded the run.
     "heap_not_sampled": {"own_stack", "attached"},
     "goroutines_not_sampled": {"own_stack", "attached"},

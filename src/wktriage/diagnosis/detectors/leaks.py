@@ -87,16 +87,19 @@ def find(evidence: Evidence) -> Iterator[Finding]:
     is not checked for leaks if its connection count grew by more than 10 %, because new connections
     also use memory.
     """
-    bundle, nodes = evidence.bundle, []
-    for node in bundle.nodes:
-        connections = Metrics.from_bundle(bundle).levels(node, ACTIVE)
-        if not connections or connections[-1] <= 1.1 * connections[0]:
-            nodes.append(node)
+    bundle = evidence.bundle
+    nodes = [n for n in bundle.nodes if not gained_connections(Metrics.from_bundle(bundle), n)]
     seconds = bundle.window[1] - bundle.window[0] if bundle.window else 0.0
     yield from _large_goroutine_groups(evidence)
     if seconds >= SHORTEST_LEAK_S:
         yield from _goroutines(evidence, nodes, seconds)
         yield from _heap(evidence, nodes, seconds)
+
+
+def gained_connections(scrapes: Metrics, node: str) -> bool:
+    """Return whether a node's connection count grew too much to check the node for leaks."""
+    connections = scrapes.levels(node, ACTIVE)
+    return bool(connections) and connections[-1] > 1.1 * connections[0]
 
 
 def _threshold(growth: float, evidence: Evidence) -> float:

@@ -60,6 +60,7 @@ no_pprof: the nodes' /debug/pprof endpoint is not accessible
 heap_not_sampled: this run has no series of heap profiles
 goroutines_not_sampled: the tool that recorded this run does not sample goroutines
 short_window: the measurement is shorter than {{ want | show }} s
+new_connections: the number of connections grew by more than 10 %, which also uses memory and goroutines
 few_goroutine_samples: >-
   the goroutine samples cover only {{ have | round | show }} s of {{ want | round | show }} s
 few_heap_profiles: "{{ have }} of {{ want }} heap profiles are usable"
