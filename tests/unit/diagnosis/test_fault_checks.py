@@ -135,3 +135,9 @@ def test_the_simulator_must_meet_its_limits_before_the_fault(
     keeps_up = {"signal": "worst_achieved_rate_ratio", "op": ">=", "value": 0.8}
     no_errors = {"signal": "send_errors", "op": "==", "value": 0}
     assert gaps(root, keeps_up, no_errors) == ({} if steady else {"unsteady": True})
+
+
+def test_an_unmeasured_client_criterion_is_not_met(root: Path) -> None:
+    criterion = {"signal": "send_recovery_seconds", "op": "<=", "value": 5}
+    assert gaps(root, criterion, send_recovery_seconds=4) == {}
+    assert gaps(root, criterion) == {"criteria_unknown": True}

@@ -23,7 +23,7 @@ from wktriage.core.model import SignalSet
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.clients.recovery import STABLE_SECONDS
 from wktriage.diagnosis.clients.verification import Verification, verify
-from wktriage.diagnosis.decision import before_fault, consistency, requirements
+from wktriage.diagnosis.decision import before_fault, consistency, requirements, symptom
 from wktriage.diagnosis.detectors import leaks
 from wktriage.diagnosis.document import Check
 from wktriage.diagnosis.signals import families, metrics
@@ -133,6 +133,8 @@ def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, 
         results["gate_files"] = [Gap("gate_files", why, may_hide=True) for why in _unusable(run)]
     of_run("client", _unverified(bundle, evidence.signal_set))
     if requirements.kind_of(bundle) == "fault":
+        unknown = symptom.unknown_client_signals(evidence.signal_set, success)
+        of_run("client", Lack("criteria_unknown", unknown) if unknown else None)
         of_run("run", evidence.record(), may_hide=True)
         of_run("run", evidence.incomplete_run())
         of_run("steady_state", _unsteady(bundle, evidence.signal_set, success))

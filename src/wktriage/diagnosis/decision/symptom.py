@@ -236,6 +236,12 @@ def client_criteria(signal_set: SignalSet, success: Mapping[str, Any]) -> dict[s
     return {"all": criteria}
 
 
+def unknown_client_signals(signal_set: SignalSet, success: Mapping[str, Any]) -> list[str]:
+    """Return the verifying client's signals whose criteria in ``success`` cannot be evaluated."""
+    of_client = (leaf for leaf in leaves(success) if _is_of_client(leaf["signal"]))
+    return [leaf["signal"] for leaf in of_client if _met(leaf, signal_set) is Tri.UNKNOWN]
+
+
 def delivery_criteria(signal_set: SignalSet) -> dict[str, Any]:
     """Return the success criteria for message delivery, which apply to every scenario.
 

@@ -45,6 +45,7 @@ messages_unverified: "{{ have | counted('acknowledged message') }} could not be 
 no_expected_delivery: in at least one channel, no message was acknowledged while a receiver was connected
 no_membership_change: no message was acknowledged after a successful change of a group's members
 recovery_unfinished: the run ended before the recovery was stable or had missed its limit
+criteria_unknown: "the scenario's criteria for {{ names | some }} could not be evaluated"
 login_failed: "a new user could not log in on {{ names | some }} at the end of the run ({{ detail | clean(100) }})"
 down_at_end: "{{ names | some }} did not respond at the end of the window"
 messages_overdue: >-
