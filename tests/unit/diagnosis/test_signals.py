@@ -684,3 +684,19 @@ def test_growth_of_an_unmeasured_resource_is_unknown(tmp_path: Path) -> None:
     assert found.value("node_goroutines_growth", "wk-node1") == "none"
     assert found.value("node_heap_growth", "wk-node1") is None
     assert found.value("node_cost_growth", "wk-node1") is None
+
+
+def test_a_further_worker_can_share_the_network_of_a_node(tmp_path: Path) -> None:
+    def resource(name: str, second: int) -> dict[str, Any]:
+        name = name.replace("wk-sim", "wk-sim2")  # The last character selects the namespace.
+        return {"name": name, **kernel(**SEGMENTS)(name, second)}
+
+    nodes = [{"name": name, "id": int(name[-1])} for name in NODES]
+    run = Scenario(
+        tmp_path,
+        resource=resource,
+        files={"topology.json": {"nodes": nodes, "workers": [{"name": "wk-sim2"}]}},
+    )
+    found = run.signals()
+    assert found.value("node_tcp_retransmit_ratio", "wk-node1") == 0
+    assert found.value("node_tcp_retransmit_ratio", "wk-node2") is None

@@ -476,7 +476,8 @@ def _growth(samples: Sequence[UsageSample], counter: str) -> float:
 def _peer_resets(ctx: Context, node: str) -> Found:
     # The simulator also counts the resets of client connections, so they can be subtracted.
     counter = "tcp_established_resets"
-    return _if_dominant(ctx, node, counter, 0.9, _growth(_samples(ctx, SIM, counter), counter))
+    clients = sum(_growth(_samples(ctx, name, counter), counter) for name in ctx.senders)
+    return _if_dominant(ctx, node, counter, 0.9, clients)
 
 
 @of_nodes("lone_retransmits", why=NOT_COUNTED)
@@ -560,7 +561,7 @@ def _shared_network(ctx: Context, entity: str) -> bool:
 def _sharing(ctx: Context) -> set[str]:
     hosts = _hosts_of(ctx)
     inside: dict[tuple[str, float], set[str]] = {}
-    for entity in (*ctx.nodes, SIM):
+    for entity in (*ctx.nodes, *ctx.senders):
         for sample in _samples(ctx, entity, "network_namespace")[-1:]:
             space = str(hosts.get(entity)), sample.counters["network_namespace"]
             inside.setdefault(space, set()).add(entity)
