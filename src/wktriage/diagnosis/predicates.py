@@ -202,7 +202,9 @@ def _evaluate(p: Predicate, signals: SignalSet, node: str | None) -> PredicateRe
         return _quantifier(p, signals)
     if p.form == "signal":
         leaf = _compare(p, signals, node)
-        undecided = (p.name,) if leaf.result is Tri.UNKNOWN else ()
+        sides = ((name, _lookup(p, name, signals, node)) for name in p.signals())
+        missing = (name for name, side in sides if side is None or side.value is None)
+        undecided = (tuple(missing) or (p.name,)) if leaf.result is Tri.UNKNOWN else ()
         return PredicateResult(leaf.result, (leaf,), undecided=undecided)
     if p.form == "known":
         signal = _lookup(p, p.name, signals, node)

@@ -159,3 +159,9 @@ def test_what_can_never_be_evaluated_is_refused() -> None:
     ):
         with pytest.raises(UsageError, match=why):
             predicates.parse(raw, "f.yml", CATALOGUE)
+
+
+@pytest.mark.parametrize(("known", "missing"), [("a", "b"), ("b", "a"), ("", "ab")])
+def test_the_missing_side_of_a_comparison_is_named(known: str, missing: str) -> None:
+    parsed = predicates.parse({"signal": "a", "op": "<", "other_signal": "b"}, "test", CATALOGUE)
+    assert parsed.evaluate(signals(dict.fromkeys(known, 1))).undecided == tuple(missing)
