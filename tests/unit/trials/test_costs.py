@@ -151,3 +151,8 @@ def test_real_comparisons_keep_their_answer_or_ask_for_more_pairs() -> None:
             decided.add(now)
     assert decided & set(MOVED)
     assert "same" in decided
+
+
+def test_a_head_that_delivers_nothing_is_worse() -> None:
+    base, head = (run(dict.fromkeys(LIMITS, 1.0) | {"deliveries_per_message": n}) for n in (1, 0))
+    assert outcome([(base, head)] * 3, {}, ()) == "worse"

@@ -169,7 +169,9 @@ def _delivers_less(pairs: Pairs) -> bool:
     On an overloaded host, a single run's own check for losses can miss that.
     """
     delivered = _values("deliveries_per_message", pairs)
-    return all(base and head and head < (1 - COARSE_SHARE) * base for base, head in delivered)
+    return all(
+        base and head is not None and head < (1 - COARSE_SHARE) * base for base, head in delivered
+    )
 
 
 def _values(name: str, pairs: Pairs) -> list[tuple[float | None, float | None]]:
