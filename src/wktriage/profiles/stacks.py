@@ -83,7 +83,7 @@ class Frame(NamedTuple):
     @property
     def declaration(self) -> str:
         """The full function name without a closure suffix such as ``.func1``."""
-        return _declaration(self.function)
+        return declaration_of(self.function)
 
     @property
     def package(self) -> str:
@@ -155,7 +155,8 @@ class Profile:
 
 
 @lru_cache(maxsize=20_000)
-def _declaration(function: str) -> str:
+def declaration_of(function: str) -> str:
+    """Return a function's name without a closure suffix such as ``.func1``."""
     return _CLOSURE.sub("", function)
 
 

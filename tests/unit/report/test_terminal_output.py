@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 from tests.support.verdictfakes import verdict_with
 
 from wktriage.core.tables import table
-from wktriage.report.text import terminal_output, verdict_text
+from wktriage.diagnosis.findings.summary import BUDGETS
+from wktriage.report.text import changes, terminal_output, verdict_text
 
 STEP = {"variable": "users", "from": 1, "to": 2, "command": "wktriage triage --like run --users 2"}
 
@@ -85,3 +87,11 @@ def test_a_table_keeps_its_columns_on_a_narrow_terminal() -> None:
     rows = table(["function", "now"], [["f" * 50, "1 ms"], ["g", "10 ms"]], right=[1])
     assert [len(line) for line in terminal_output.lines(rows, 40)] == [65] * 3
     assert table(["function", "now"], []) == []
+
+
+@pytest.mark.parametrize("function", ["a.Send", "a.Send.func1", "a.Send-fm", "a.SendBatch"])
+def test_a_grown_function_includes_only_its_closures(function: str) -> None:
+    costs = [{"name": "cost_cpu", "by_function": True}]
+    verdict: Any = {"changes": {"costs": costs, "functions": [{"function": "a.Send", "change": 1}]}}
+    finding: Any = {"kind": "cpu", "function": function, "gain": {"of": BUDGETS["cost_cpu"]}}
+    assert changes.is_unchanged(verdict, finding) == (function == "a.SendBatch")

@@ -15,6 +15,7 @@ from wktriage.diagnosis.document import ChangedFunction, Changes, Verdict, Worth
 from wktriage.diagnosis.findings.finding import LEAKS, WAITS
 from wktriage.diagnosis.findings.summary import BUDGETS, HEAP, RATE
 from wktriage.diagnosis.text import clean, show
+from wktriage.profiles.stacks import declaration_of
 from wktriage.verdict.changes import NAME_CAP, TITLES, first_of, short
 from wktriage.verdict.wording.templates import say
 
@@ -205,7 +206,7 @@ def is_unchanged(verdict: Verdict, finding: WorthFixing) -> bool:
         return False
     compared = {BUDGETS.get(cost["name"]) for cost in changes["costs"] if cost["by_function"]}
     grown = tuple(each["function"] for each in changes["functions"] if each["change"] > 0)
-    has_grown = finding["function"].startswith(grown) or finding["kind"] in LEAKS
+    has_grown = clean(declaration_of(finding["function"])) in grown or finding["kind"] in LEAKS
     return finding["gain"]["of"] in compared and not has_grown
 
 
