@@ -40,11 +40,8 @@ def short(function: str) -> str:
     return clean(function.rpartition("/")[2].replace("[...]", ""), NAME_CAP)
 
 
-def document(compared: Compared, command: str | None = None) -> Changes:
-    """Build the ``changes`` section of verdict.json from a comparison with the reference run.
-
-    ``command`` is an optional command line that the user can run to confirm the changes.
-    """
+def document(compared: Compared) -> Changes:
+    """Build the ``changes`` section of verdict.json from a comparison with the reference run."""
     return {
         "reference": clean(compared.reference, 130),
         "commit": compared.base.commit,
@@ -62,7 +59,7 @@ def document(compared: Compared, command: str | None = None) -> Changes:
         ],
         "functions": [_function(total, change) for total, change in compared.changes],
         "caveats": list(compared.caveats),
-        "command": command,
+        "command": None,
     }
 
 
