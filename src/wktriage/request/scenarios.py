@@ -74,6 +74,15 @@ def load(name: str, directory: Path = DIRECTORY) -> Scenario:
         raise UsageError(f"{shown(path)}: at /name: must be {name!r}, like the file's name")
     for position, other in enumerate(scenario.isolates):
         require_known(other, known, f"{shown(path)}: at /isolates/{position}: unknown scenario")
+    # Fault runs, reports and overridden limits all handle the criteria one by one.
+    criteria = scenario.success.get("all")
+    if not isinstance(criteria, list) or not all(
+        isinstance(each, dict) and each.keys() == {"signal", "op", "value"} for each in criteria
+    ):
+        raise UsageError(
+            f"{shown(path)}: at /success: only plain limits are supported. "
+            "List them under 'all', each with a signal, an op and a value."
+        )
     success = json.loads(
         json.dumps(scenario.success).replace(f'"{OFFER_MET}"', str(OFFER_MET_SHARE))
     )

@@ -1,5 +1,7 @@
 from __future__ import annotations
 
+import json
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -59,3 +61,22 @@ def test_workload_becomes_the_simulators_variables() -> None:
 def test_what_the_simulator_refuses_is_refused_before(change: dict[str, Any], message: str) -> None:
     with pytest.raises(UsageError, match=message):
         scenarios.effective_workload("custom", CUSTOM | change)
+
+
+LIMIT = {"signal": "send_errors", "op": "==", "value": 0}
+
+
+@pytest.mark.parametrize(
+    "success",
+    [
+        {"any": [LIMIT]},
+        {"all": [{"not": LIMIT}]},
+        {"all": [{"all_nodes": LIMIT}]},
+        {"all": [{"signal": "send_errors", "op": "==", "other_signal": "recv_errors"}]},
+    ],
+)
+def test_criteria_must_be_a_list_of_limits(tmp_path: Path, success: dict[str, Any]) -> None:
+    scenario = {**scenarios.load("custom").as_dict(), "isolates": [], "success": success}
+    (tmp_path / "custom.yml").write_text(json.dumps(scenario))
+    with pytest.raises(UsageError, match="/success"):
+        scenarios.load("custom", tmp_path)
