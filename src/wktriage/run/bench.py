@@ -16,12 +16,20 @@ from wktriage.bundle.comparability import fingerprint_of
 from wktriage.bundle.run_record import RunRecord
 from wktriage.core.errors import UsageError
 from wktriage.core.git import git_state
+from wktriage.diagnosis.advice.inputs import scenario_of as recorded_scenario
 from wktriage.request import code as codes
 from wktriage.request import node_settings, scenarios, verification
 from wktriage.request.code import Code
 from wktriage.request.load import P99
 from wktriage.request.options import RunOptions
-from wktriage.request.request import SIMULATOR_RATE, Request, StackHost, new_bundle_id, plain
+from wktriage.request.request import (
+    LIMITS,
+    SIMULATOR_RATE,
+    Request,
+    StackHost,
+    new_bundle_id,
+    plain,
+)
 from wktriage.request.workload import KEYS
 from wktriage.run import planning
 from wktriage.stack import builds, drivers
@@ -109,6 +117,7 @@ class Bench:
             UsageError: The run cannot be repeated on this stack.
         """
         values = {**self.stack, **request_of(inputs), "duration": duration}
+        values = limits_of(original, values) | values
         if not drivers.named(self.driver).replays:
             recorded = fingerprint_of(original)["inputs"].get("node_env")
             settings = node_settings.for_run(recorded, values.pop("node_env", {}), self.node_env)
@@ -210,6 +219,26 @@ def scenario_of(inputs: Mapping[str, Any]) -> str:
     workload = inputs.get("workload") or {}
     same = all(str(workload.get(key)) == str(own[key]) for key in KEYS)
     return name if same else scenarios.adjustable(name)
+
+
+def limits_of(original: Bundle, values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the success limits of an earlier run that differ from its scenario's defaults.
+
+    ``values`` contains the extra vars of the new run. A limit is left out if the new run's scenario
+    has no such criterion.
+    """
+    recorded = recorded_scenario(original)
+    defaults = allowed = _limits(scenarios.load(values["scenario"]))
+    if "wkbench_scenario" in values:
+        defaults = {}  # The file has its own defaults.
+    elif recorded.name in scenarios.names():
+        defaults = _limits(scenarios.load(recorded.name))
+    return {k: v for k, v in _limits(recorded).items() if k in allowed and v != defaults.get(k)}
+
+
+def _limits(scenario: scenarios.Scenario) -> dict[str, Any]:
+    criteria = scenario.success.get("all", ())
+    return {c["signal"]: c["value"] for c in criteria if c.get("signal") in LIMITS and "value" in c}
 
 
 def request_of(inputs: Mapping[str, Any]) -> dict[str, Any]:

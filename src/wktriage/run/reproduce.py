@@ -25,7 +25,7 @@ from wktriage.request.options import RECORDED, RunOptions
 from wktriage.request.request import RequestBuilder
 from wktriage.request.workload import KEYS
 from wktriage.run import differences
-from wktriage.run.bench import Bench, window_of
+from wktriage.run.bench import Bench, limits_of, window_of
 from wktriage.run.bench import request_of as recorded
 from wktriage.stack import drivers
 
@@ -102,7 +102,7 @@ def request_of(old: Bundle, bench: Bench) -> dict[str, Any]:
 
 
 def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
-    """Copy the load and the node settings of the named run, as the ``--like`` option does.
+    """Copy the load, success limits and node settings of the named run, as ``--like`` does.
 
     The extra vars in ``given`` override the copied values. The git revision is not copied, so that
     changed code can be tested under the same load.
@@ -121,6 +121,7 @@ def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
         inputs = _inputs(old)
         inputs["workload"] = {**inputs["workload"], **{k: given[k] for k in KEYS if k in given}}
         values = {k: v for k, v in recorded(inputs).items() if k not in _NOT_TAKEN}
+        limits = limits_of(old, values)
         if given.get("fault", values.get("fault")) != values.get("fault"):
             # The nodes and the length of one fault may not suit another.
             values = {k: v for k, v in values.items() if k not in ("fault_node", "fault_seconds")}
@@ -133,13 +134,15 @@ def like(name: str, given: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]
     own = RequestBuilder(given, work_dir(), benchmark_host=False).node_env()
     env = {k: v for k, v in had.items() if node_settings.is_known(k, v)} | own
     notes = [f"Using the load and node settings of {name}."]
+    if copied := [f"{k}={v!a}" for k, v in limits.items() if k not in given]:
+        notes.append(f"The limits of that run also apply: {', '.join(copied)}.")
     if left_out := [setting for setting in had if setting not in env]:
         notes.append(
             "These node settings of the bundle are not known to be safe, so they were ignored: "
             f"{ascii(left_out)[:400]}. Add the ones that you trust with --node-env."
         )
     env = {k: v for k, v in env.items() if v != node_settings.UNSET}
-    return {**values, **given, "node_env": env}, notes
+    return {**values, **limits, **given, "node_env": env}, notes
 
 
 def _inputs(old: Bundle) -> dict[str, Any]:

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 from tests.support import topologyfakes
+from tests.support.experimentlab import INPUTS, bundle
 from tests.support.stackfakes import make_checkout
 
+from wktriage.bundle.bundle import Bundle
 from wktriage.core.versions import PRESENCE_RECOVERY
 from wktriage.request.request import Request, new_bundle_id
-from wktriage.run import collector, planning, watch
-from wktriage.run.bench import request_of
+from wktriage.run import collector, planning, reproduce, watch
+from wktriage.run.bench import Bench, request_of
 from wktriage.stack.drivers import check_request
 
 
@@ -87,3 +90,21 @@ def test_the_window_only_waits_for_routes_that_are_not_rebuilt_on_demand(
     topology = replace(topologyfakes.sample(), capabilities=capabilities)
     spec = collector.spec(asked, topology, "localhost", None, watch.SETTINGS)
     assert bool(spec["presence_urls"]) is waits
+
+
+@pytest.mark.parametrize("given", [{}, {"send_errors": 1}])
+def test_a_repeated_run_keeps_its_limits(
+    asked: Request, tmp_path: Path, given: dict[str, int]
+) -> None:
+    limits = {"send_server_latency_p99": 0.02, "send_errors": 5}
+    original = replace(asked, limits=limits, checkout=None)
+    run = planning.run_document(original, purpose="target", boot_id=None)
+    inputs = {**INPUTS, "scenario": asked.scenario, "workload": asked.workload}
+    root = bundle(tmp_path, "old", inputs).root
+    (root / "manifest.json").write_text(json.dumps({"scenario": asked.scenario}))
+    recorded = {"inputs": inputs, "scenario": run["definition"]}
+    (root / "fingerprint.json").write_text(json.dumps(recorded))
+    stack = {"wukongim_checkout": asked.checkout, **given}
+    bench = Bench("compose", True, tmp_path, stack=stack)
+    assert bench.check(bench.request(Bundle.open(root), inputs, 30)).limits == limits | given
+    assert bench.check(reproduce.like(str(root), stack)[0]).limits == limits | given
