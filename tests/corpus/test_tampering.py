@@ -132,3 +132,15 @@ def test_an_error_that_nobody_foresaw_is_one_line(
     with pytest.raises(SystemExit):
         main.main()
     assert "Traceback" in capsys.readouterr().err
+
+
+def test_an_added_or_removed_section_is_a_difference(
+    bundle: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    whole = incidents.verdict("baseline")
+    reduced = whole.copy()
+    del reduced["deliveries"]
+    for stored, fresh in ((whole, reduced), (reduced, whole)):
+        write(bundle, stored)
+        monkeypatch.setattr("wktriage.cli.commands.verify.analyze", lambda _, v=fresh: v)
+        assert wktriage("runs", "verify", bundle)[0] == 3

@@ -106,13 +106,12 @@ def _print_problems(wrong: list[str]) -> None:
 
 
 def _differences(verdict: Verdict, fresh: Verdict) -> list[str]:
-    """Return how a verdict differs from a new one."""
-    written = dict(verdict)
+    """Return how a verdict differs from a new one, including added and missing sections."""
     return [
-        f"{NAME}: {key} is {_format_value(written[key])}, "
-        f"but the evidence says {_format_value(value)}"
-        for key, value in sorted(fresh.items())
-        if written[key] != value
+        f"{NAME}: {key} is {_format_value(verdict.get(key))}, "
+        f"but the evidence says {_format_value(fresh.get(key))}"
+        for key in sorted({*verdict, *fresh})
+        if verdict.get(key) != fresh.get(key)
     ]
 
 
