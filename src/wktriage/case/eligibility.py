@@ -24,6 +24,7 @@ from wktriage.diagnosis.document import Verdict
 from wktriage.diagnosis.text import clean, join
 
 BASE_TEST = "regression-base.json"
+BECAUSE = "expected-failure.txt"
 SEMANTICS = "semantics.txt"
 PLAN = "verification-plan.json"
 ALWAYS = ("smoke-default", "sampled-correctness")
@@ -54,7 +55,7 @@ def eligible(case: Case, asked: Mapping[str, Any]) -> tuple[Condition, ...]:
 
     Raises UsageError for invalid options, and InfraError if git or go is missing.
     """
-    because = str(asked.get("because") or "")
+    because = expected_failure(case, str(asked.get("because") or ""))
     scenarios = list(dict.fromkeys([case.verdict["scenario"]["name"], *ALWAYS]))
     if asked.get("regression_test"):
         if not asked.get("wukongim_checkout"):
@@ -181,6 +182,17 @@ def _unexplained_fix(case: Case) -> str | None:
         "Use --semantics '…' to explain how the fix keeps cluster semantics and adds no "
         "local-only branch."
     )
+
+
+def expected_failure(case: Case, because: str) -> str:
+    """Return the text that the failing regression test must print.
+
+    A new text in ``because`` is saved in the case, and applies until another one replaces it.
+    """
+    if because:
+        case.write_evidence(BECAUSE, because.encode())
+    saved = private_files.read(case.evidence(BECAUSE), 1 << 20) or b""
+    return because or saved.decode("utf-8", "replace")
 
 
 def no_failure(test: TestRun | None, because: str) -> str | None:

@@ -17,7 +17,13 @@ from msgspec.structs import replace
 from wktriage.bundle.comparability import fingerprint_of
 from wktriage.case import gotest
 from wktriage.case.document import Answer, Growth, Run, comparison_series
-from wktriage.case.eligibility import ALWAYS, BASE_TEST, no_failure, semantics_problem
+from wktriage.case.eligibility import (
+    ALWAYS,
+    BASE_TEST,
+    expected_failure,
+    no_failure,
+    semantics_problem,
+)
 from wktriage.case.gotest import Result, TestRun
 from wktriage.case.registration import Side, parse
 from wktriage.case.store import Case
@@ -200,7 +206,7 @@ class VerifyFix(Search[Options]):
             self.bench.say(f"Testing the fix with: {clean(before.command)}")
             after = gotest.run(repository, fix, before.command, None, before.limit)
             case.write_evidence(FIX_TEST, msgspec.json.encode(after))
-        if problem := no_failure(before, self.options.because):
+        if problem := no_failure(before, expected_failure(case, self.options.because)):
             return problem
         if after.result is not Result.PASSED:
             return f"The regression test on {after.ref[:12]}: {after.result}."

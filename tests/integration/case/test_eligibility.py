@@ -215,6 +215,7 @@ def test_code_may_be_changed_when_all_conditions_are_files(
     conditions = eligibility.eligible(case, {**asked, **changed})
     first = next((condition.text for condition in conditions if not condition.met), None)
     assert first == unmet if unmet is None else unmet in str(first)
+    assert eligibility.eligible(case, {}) == conditions
     assert all((case.directory / str(c.file)).is_file() for c in conditions if c.met)
 
 
