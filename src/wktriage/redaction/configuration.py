@@ -70,7 +70,8 @@ def _lines(text: str, redactor: Redactor) -> Iterator[str]:
             yield redactor.text(line)
         elif setting := _SETTING.fullmatch(line):
             value = redactor.settings(setting[3], (*section, setting[2])) if setting[3] else ""
-            yield f"{setting[1]}{value}{setting[4]}"
+            start = setting[1].replace(setting[2], redactor.setting_name(setting[2], section))
+            yield f"{start}{value}{setting[4]}"
         else:
             yield str(redactor.settings(line.strip())) + line[len(line.rstrip()) :]
 

@@ -244,12 +244,23 @@ class Redactor:
         self._nodes = 0
         return self._setting(value, path)
 
+    def setting_name(self, key: Any, path: tuple[str, ...]) -> Any:
+        """Redact a key in the configuration section ``path``, such as a token in ``[tokens]``."""
+        text = str(key)
+        if any(map(names_secret, path)) and vocabulary.looks_generated(text, 16):
+            self.learn(text, named=True)
+        redacted = self.text(text)
+        return key if redacted == text else redacted
+
     def _setting(self, value: Any, path: tuple[str, ...]) -> Any:
         self._nodes += 1
         if self._nodes > MAX_VALUES:
             raise ValueError("more values than any real configuration has")
         if isinstance(value, dict):
-            return {key: self._setting(inner, (*path, str(key))) for key, inner in value.items()}
+            return {
+                self.setting_name(key, path): self._setting(inner, (*path, str(key)))
+                for key, inner in value.items()
+            }
         if isinstance(value, list):
             named = zip(value, self._item_names(value, *path[-1:]), strict=True)
             # NAME=value has a name of its own.

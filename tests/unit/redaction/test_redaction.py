@@ -487,3 +487,17 @@ def test_a_harmless_text_is_searched_again_for_a_new_secret() -> None:
     assert redactor.text("hello kx7-wombat") == "hello kx7-wombat"
     redactor.learn("kx7-wombat", named=True)
     assert "wombat" not in redactor.text("hello kx7-wombat")
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("a.yml", "upstreams:\n  'https://bob:{0}@db/': 1\n"),
+        ("a.toml", 'password = "{0}"\n[quota]\n{0} = 1\n'),
+        ("a.toml", "[tokens]\n{0} = true\n"),
+        ("a.conf", "[tokens]\n{0} = true\n"),
+    ],
+)
+def test_a_secret_in_a_key_is_redacted(name: str, text: str) -> None:
+    value = "q7Zx9Kp2Lm4Vt8Rw3Yb6"
+    assert value not in redact(name, text.format(value), Redactor())
