@@ -10,6 +10,7 @@ import gzip
 import os
 import re
 import time
+import zlib
 from collections.abc import Callable
 from contextlib import suppress
 from datetime import datetime
@@ -167,6 +168,7 @@ def copy_log(
         RequestError: The deadline has passed.
         OSError: A file is unreadable or damaged.
         EOFError: A compressed file is truncated.
+        zlib.error: A compressed file is damaged.
     """
     for path in paths:
         opener = gzip.open if path.endswith(".gz") else open
@@ -232,7 +234,7 @@ def _write(
     error: Exception | None = None
     try:
         copy(*args, sink)
-    except (RequestError, OSError, EOFError, ValueError) as failure:
+    except (RequestError, OSError, EOFError, ValueError, zlib.error) as failure:
         error = failure
     sink.close()
     if error is None:
@@ -244,7 +246,8 @@ def _write(
         tally.error = tally.error or f"{NOT_RECORDED}: {target['name']}"
     if error is None or os.path.getsize(path):
         tally.files.add(name)
-        return path
+        # A partial copy is kept, but it must not take the place of a complete log.
+        return path if error is None else None
     os.remove(path)
     return None
 
@@ -273,16 +276,17 @@ def _collect(run: Run, target: Target) -> None:
     for kind in KINDS if directory else ():
         try:
             paths = log_sources(str(directory), kind, run.since)
+            if kind == "app" and not paths:
+                raise FileNotFoundError("app.log is missing or is a symbolic link")
         except OSError as error:
             name = f"logs/{kind}/{target['name']}.log"
             run.evidence.add_error("logs-" + kind, name, error, time.monotonic())
-            copies[kind] = None
             continue
-        if paths or kind == "app":
+        if paths:
             copies[kind] = _write(run, target, kind, copy_log, paths, run.since, local, deadline)
     source = copies.get("app") or copies.get(OUTPUT)
     for level in ("error", "warn"):
-        if level not in copies and source:
+        if source and not copies.get(level):
             _write(run, target, level, copy_level, source, level.encode())
 
 

@@ -49,3 +49,23 @@ def test_who_serves_no_log_in_time_is_not_waited_for_again(
     assert 0 < sum(timeouts) < 1
     errors = sorted(stack.evidence.glob("logs/*/wk-node1.log.err"))
     assert [file.parent.name for file in errors] == ["app", "compose", "error", "warn"]
+
+
+@pytest.mark.parametrize("problem", ["missing", "link", "corrupt"])
+def test_unusable_logs_do_not_hide_console_errors(
+    stack: Stack, tmp_path: Path, problem: str
+) -> None:
+    console = tmp_path / "console"
+    console.write_text("2026-01-01 00:00:03.000\tERROR\t[x]\tbad\n")
+    if problem == "link":
+        (tmp_path / "app.log").symlink_to(console)
+    for kind in ("app", "error") if problem == "corrupt" else ():
+        (tmp_path / f"{kind}.log").touch()
+        damaged = gzip.compress(b"")[:10] + b"\xff" * 20
+        (tmp_path / f"{kind}-2026-01-01T00-00-01.500.log.gz").write_bytes(damaged)
+    handle = {"kind": "process", "log_file": str(console)}
+    stack.spec["nodes"][0].update(log_dir=str(tmp_path), handle=handle)
+    stack.evidence.mkdir(parents=True)
+    logs.collect(Run(stack.spec))
+    assert [file.name for file in stack.evidence.glob("logs/app/wk-node1*")] == ["wk-node1.log.err"]
+    assert (stack.evidence / "logs/error/wk-node1.log").read_text() == console.read_text()
