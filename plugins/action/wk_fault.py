@@ -21,6 +21,7 @@ from wktriage.core.errors import InfraError
 from wktriage.plugin_support import progress
 from wktriage.plugin_support.action_base import REQUEST, TriageAction
 from wktriage.request.verification import READY_SECONDS
+from wktriage.run import record
 from wktriage.run.collector import last_line
 from wktriage.stack import faults
 
@@ -46,7 +47,8 @@ class ActionModule(TriageAction):
                 # half a minute later. The run must not end in the calm before that.
                 cluster = [node.as_dict() for node in nodes.values()]
                 settled = {"state": "ready", "members": [], "settle": [cluster]}
-                self.call_module("wk_members", settled, task_vars)
+                if why := self.call_module("wk_members", settled, task_vars).get("unsettled"):
+                    record.note(self.paths, unsettled_after_fault=why)
             client.fault_over.touch()
             return {"changed": True}
         targets = (nodes[number] for number in options.targets(nodes))

@@ -81,6 +81,7 @@ class Observed(TypedDict):
     Attributes:
         settling_seconds: How long wktriage waited for stable slot leaders before applying load.
         unsettled: The reason why the slot leaders were still unstable after the wait, if they were.
+        unsettled_after_fault: The reason why the slot leaders stayed unstable after a fault.
         disk_free_bytes: The free disk space. Only older bundles have this key.
         foreign_cpu: The background CPU load. Only older bundles have this key.
     """
@@ -95,6 +96,7 @@ class Observed(TypedDict):
     boot_id: str | None
     settling_seconds: NotRequired[Amount]
     unsettled: NotRequired[str | None]
+    unsettled_after_fault: NotRequired[str]
     hosts: NotRequired[dict[str, Any]]
 
 
@@ -147,10 +149,14 @@ def build(
     if run.settling_seconds is not None:
         observed |= {"settling_seconds": run.settling_seconds, "unsettled": run.unsettled}
     recorded_observed = (recorded or {}).get("observed")
+    unsettled = run.unsettled_after_fault
     if isinstance(recorded_observed, dict):
+        unsettled = recorded_observed.get("unsettled_after_fault")
         observed.update(
             {k: recorded_observed[k] for k in observed if k in recorded_observed and k != "boot_id"}
         )
+    if unsettled:
+        observed["unsettled_after_fault"] = unsettled
     derived = {
         "image_digest": run.image_digest,
         "binaries": run.binaries or ((recorded or {}).get("derived") or {}).get("binaries"),

@@ -87,6 +87,7 @@ class RunRecord(msgspec.Struct, frozen=True):
     secrets: list[str] = []
     settling_seconds: int | float | None = None
     unsettled: str | None = None
+    unsettled_after_fault: str | None = None
     refused: str | None = None
     failed: FailedTask | None = None
     interrupted: str | None = None

@@ -141,3 +141,9 @@ def test_an_unmeasured_client_criterion_is_not_met(root: Path) -> None:
     criterion = {"signal": "send_recovery_seconds", "op": "<=", "value": 5}
     assert gaps(root, criterion, send_recovery_seconds=4) == {}
     assert gaps(root, criterion) == {"criteria_unknown": True}
+
+
+def test_leaders_must_settle_after_the_fault(root: Path) -> None:
+    observed = {"unsettled_after_fault": "a slot has no leader"}
+    (root / "fingerprint.json").write_text(json.dumps({"inputs": {}, "observed": observed}))
+    assert gaps(root) == {"leaders_unsettled": True}

@@ -137,6 +137,7 @@ def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, 
         of_run("client", Lack("criteria_unknown", unknown) if unknown else None)
         of_run("run", evidence.record(), may_hide=True)
         of_run("run", evidence.incomplete_run())
+        of_run("run", _unsettled(bundle))
         of_run("steady_state", _unsteady(bundle, evidence.signal_set, success))
         of_run("load_recovery", _failing_load(bundle))
         of_run("logs", evidence.logs())
@@ -210,6 +211,13 @@ def _unserved(result: Verification, nodes: Sequence[str], signal_set: SignalSet)
     if not any(map(signal_set.value, ANOMALIES)) and (overdue := result.overdue):
         return Lack("messages_overdue", have=len(overdue), want=STABLE_SECONDS)
     return None
+
+
+def _unsettled(bundle: Bundle) -> Lack | None:
+    """Return a lack if slot leaders could still move after the fault, and cause another outage."""
+    observed = (bundle.read_json("fingerprint.json") or {}).get("observed")
+    why = observed.get("unsettled_after_fault") if isinstance(observed, dict) else None
+    return Lack("leaders_unsettled", detail=str(why)) if why else None
 
 
 def _unsteady(bundle: Bundle, signal_set: SignalSet, success: Mapping[str, Any]) -> Lack | None:
