@@ -125,9 +125,9 @@ class Recording:
             metrics / f"node{number}.prom": self.window[1],
         }
         for path in (metrics / "series" / f"node{number}").glob("*.prom*"):
-            stamp = re.match(r"\d+", path.name)
+            stamp = re.match(r"\d+(?=\.prom(\.gz)?(\.err)?$)", path.name)
             if stamp:
-                scrapes[path.with_name(f"{stamp[0]}.prom.gz")] = int(stamp[0]) * 10**6
+                scrapes[path.with_name(path.name.removesuffix(".err"))] = int(stamp[0]) * 10**6
         events = []
         for path, at in scrapes.items():
             error = path.with_name(path.name + ".err")

@@ -223,3 +223,13 @@ def test_a_path_of_its_own_that_failed_fails_again_next_to_a_healthy_node(tmp_pa
     assert surface.answer("/healthz", "", at(8.5)).state == states.UP
     assert surface.answer("/metrics", "", at(8.5)).state == states.HANG
     assert failure("HTTP 503").code == 503
+
+
+@pytest.mark.parametrize("name", ["1000.prom.err", "1000.prom.gz.err"])
+def test_a_failed_periodic_scrape_is_replayed(tmp_path: Path, name: str) -> None:
+    series = tmp_path / "metrics/series/node1"
+    series.mkdir(parents=True)
+    (series / name).write_text("timed out")
+    (tmp_path / "metrics/node1.prom").touch()
+    write(tmp_path / "status.jsonl", [stamped(0, status={"state": "running"})])
+    assert Recording(tmp_path).metrics["wk-node1"].events[0].row == {"error": "timed out"}
