@@ -161,3 +161,17 @@ def test_both_commits_of_a_comparison_on_old_data_begin_with_the_same(
     lab.run(last["run"])
     with pytest.raises(TamperedError, match="the data at its start"):
         lab.step("regress", last, **asked)
+
+
+@pytest.mark.parametrize(("content", "missing_bytes"), [(b"owt", 0), (b"two", 1)])
+def test_a_refused_restore_keeps_the_data(
+    data: Path, monkeypatch: pytest.MonkeyPatch, content: bytes, missing_bytes: int
+) -> None:
+    snapshots.take(data, NODES, "before")
+    free = snapshots.SPARE_BYTES - missing_bytes
+    monkeypatch.setattr(shutil, "disk_usage", lambda of: shutil._ntuple_diskusage(9, 9, free))
+    (snapshots.directory(data) / "before/node2/raft.db").write_bytes(content)
+    (data / "node2/raft.db").write_bytes(b"new")
+    with pytest.raises(UsageError, match="no space" if missing_bytes else "changed"):
+        snapshots.restore(data, NODES, "before", as_root=None)
+    assert (data / "node2/raft.db").read_bytes() == b"new"

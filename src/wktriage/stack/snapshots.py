@@ -11,6 +11,7 @@ import json
 import re
 import shutil
 from collections.abc import Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -69,6 +70,7 @@ def restore(
 
     The callback ``as_root`` deletes old files that the current user has no permission to delete.
     Raises UsageError if the snapshot is missing, has been modified, or does not fit on the disk.
+    In these cases, the current data is kept.
     """
     kept = directory(data_root) / _checked(name)
     facts = read_object(kept / FACTS)
@@ -77,13 +79,14 @@ def restore(
         raise UsageError(
             f"There is no snapshot {name!r} of {data_root}. Available snapshots: {there}"
         )
-    roots.wipe(str(data_root), as_root=as_root)
-    wk_data_root.prepare(str(data_root), (), project="")
-    _fits(int(facts["bytes"]), data_root)
-    if _copy(kept, data_root, nodes) != facts["sha256"]:
+    _fits(int(facts["bytes"]), data_root, wk_data_root.data_bytes(str(data_root), nodes) or 0)
+    if _copy(kept, None, nodes) != facts["sha256"]:
         raise UsageError(
             f"snapshot {name!r} was changed after it was taken: remove {kept} and take a new one"
         )
+    roots.wipe(str(data_root), as_root=as_root)
+    wk_data_root.prepare(str(data_root), (), project="")
+    _copy(kept, data_root, nodes)
     return facts
 
 
@@ -93,13 +96,13 @@ def _checked(name: str) -> str:
     return name
 
 
-def _fits(total: int, data_root: Path) -> None:
+def _fits(total: int, data_root: Path, freed: int = 0) -> None:
     if total > MAX_BYTES:
         raise UsageError(
             f"{data_root} has {_size(total)} of data, but snapshots are limited to "
             f"{_size(MAX_BYTES)}, since every run copies them. Use less data, or a clean control"
         )
-    free = shutil.disk_usage(data_root.parent).free
+    free = shutil.disk_usage(data_root.parent).free + freed
     if total + SPARE_BYTES > free:
         raise UsageError(
             f"no space for {_size(total)} of data: the disk of {data_root} has {_size(free)} free, "
@@ -107,21 +110,28 @@ def _fits(total: int, data_root: Path) -> None:
         )
 
 
-def _copy(source: Path, target: Path, nodes: Sequence[str]) -> str:
-    """Copy the nodes' directories without their logs; return the hash of the copied files."""
+def _copy(source: Path, target: Path | None, nodes: Sequence[str]) -> str:
+    """Copy the nodes' directories without their logs; return the hash of the copied files.
+
+    If ``target`` is None, only the hash is computed.
+    """
     digest = hashlib.sha256()
     try:
         for path in map(Path, wk_data_root.data_files(str(source), nodes)):
             if path.is_symlink() or not path.is_file():
                 continue
             rel = path.relative_to(source)
-            to = target / rel
-            to.parent.mkdir(parents=True, exist_ok=True)
+            if target:
+                (target / rel).parent.mkdir(parents=True, exist_ok=True)
             digest.update(f"{rel.as_posix()}\0{path.stat().st_size}\0".encode())
-            with path.open("rb") as data, to.open("xb") as out:
+            with (
+                path.open("rb") as data,
+                (target / rel).open("xb") if target else nullcontext() as out,
+            ):
                 while block := data.read(_BLOCK):
                     digest.update(block)
-                    out.write(block)
+                    if out:
+                        out.write(block)
     except OSError as exc:
         raise UsageError(
             f"the data in {source} cannot be copied: {exc}. If containers wrote it as another "
