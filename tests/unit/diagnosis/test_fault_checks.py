@@ -147,3 +147,10 @@ def test_leaders_must_settle_after_the_fault(root: Path) -> None:
     observed = {"unsettled_after_fault": "a slot has no leader"}
     (root / "fingerprint.json").write_text(json.dumps({"inputs": {}, "observed": observed}))
     assert gaps(root) == {"leaders_unsettled": True}
+
+
+def test_a_partial_app_log_is_missing_evidence(root: Path) -> None:
+    (root / "logs/app").mkdir()
+    (root / f"logs/app/{NODES[0]}.log").write_text("started\n")
+    (root / f"logs/app/{NODES[0]}.log.err").write_text("invalid block type\n")
+    assert gaps(root) == {"not_fetched": True}

@@ -489,8 +489,9 @@ class _Evidence:
         if not captured:
             return Lack("no_log")
         # A copy that failed halfway lacks the end of the log, which is where a panic would be.
-        file = f"logs/compose/{node}.log"
-        return self._lost(file) if self.bundle.error(file) else None
+        files = (f"logs/{kind}/{node}.log" for kind in ("compose", "app"))
+        cut = [file for file in files if self.bundle.exists(file) and self.bundle.error(file)]
+        return self._lost(cut[0]) if cut else None
 
     @property
     def _profiled(self) -> object:
