@@ -418,9 +418,9 @@ class Growth(msgspec.Struct, frozen=True):
         """Return a message with the extrapolated cost and the largest measured cost."""
         items, largest = DIMENSIONS[self.along].items, self.fit.sizes[-1]
         return (
-            f"Extrapolation predicts {amount(self.extrapolated(cost), cost.unit)} with {self.at} "
-            f"{items}. The measurement with {largest} {items} showed "
-            f"{amount(cost.values[-1], cost.unit)}."
+            f"With {largest} {items}, the measured cost was {amount(cost.values[-1], cost.unit)}. "
+            f"With {self.at} {items}, it would be about "
+            f"{amount(self.extrapolated(cost), cost.unit)}."
         )
 
 

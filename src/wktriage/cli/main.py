@@ -31,8 +31,14 @@ DEBUG = "WKTRIAGE_DEBUG"
 def group() -> None:
     """Find out why a WuKongIM cluster is slow, times out or loses messages.
 
-    Exit codes: 0 healthy, 2 invalid arguments, 3 a problem was found, 4 inconclusive, 5 the
-    baseline failed, 6 infrastructure error (Docker, a remote host or this machine).
+    \b
+    Exit codes:
+      0  The cluster is healthy.
+      2  An argument is invalid, or a requirement is not met.
+      3  A problem was found.
+      4  The result is inconclusive.
+      5  The baseline run failed, or the cluster or the load did not start.
+      6  Docker, a remote host or this machine reported an error.
     """
 
 

@@ -45,11 +45,20 @@ class Options(commits.Options, frozen=True):
 class Bisect(Search[Options]):
     """Find the commit that caused a problem, or solved it.
 
-    Requires --good REF, --bad REF, --stack-build-command and --wukongim-checkout DIR. Either commit
-    may be the older one. Commits are compared by their cost per message. With --expect and
-    --scenario NAME, they are compared by whether their runs meet that condition. Commits that do
-    not build are skipped. After an interruption, run the same command to continue.
-    Exit codes: 0 found, 2 refused, 3 the bad commit is as good as the good one, 4 undecided.
+    The command requires --good REF, --bad REF, --stack-build-command and --wukongim-checkout DIR.
+    Either commit may be the older one.
+
+    Commits are compared by their cost per message. With --expect and --scenario NAME, they are
+    compared by whether their runs meet that condition. Commits that do not build are skipped.
+
+    After an interruption, run the same command to continue.
+
+    \b
+    Exit codes:
+      0  The commit was found.
+      2  An argument is invalid, or a requirement is not met.
+      3  The --bad commit is no worse than the --good commit.
+      4  The result is inconclusive.
     """
 
     OPTIONS = Options

@@ -53,9 +53,15 @@ class Options(search.Options, frozen=True):
 class FindCapacity(search.Search[Options]):
     """Find the highest sustainable message rate and the bottleneck.
 
-    Varies the message rate of a wkbench scenario (default: client-latency). A rate passes if its
-    messages are sent without errors and the p99 send latency stays within --p99.
-    Exit codes: 0 found, 2 refused, 3 no rate passed, 4 no answer, or a slow load generator.
+    The command varies the message rate of a wkbench scenario (default: client-latency). A rate
+    passes if its messages are sent without errors and the p99 send latency stays within --p99.
+
+    \b
+    Exit codes:
+      0  The highest rate was found, or the cluster sustained --max-rate.
+      2  An argument is invalid, or a requirement is not met.
+      3  The cluster did not sustain any rate that was tried.
+      4  The result is inconclusive, or the load generator was too slow.
     """
 
     OPTIONS = Options
@@ -100,7 +106,7 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
     found = rates.with_stages(result)
     case.write_evidence(NAME, msgspec.json.format(msgspec.json.encode(found), indent=2))
     lower, upper, failing = found.lower, found.upper, result.failing
-    within = f"with a p99 under {show(found.p99, 's')}"
+    within = f"with a p99 latency under {show(found.p99, 's')}"
     notes = _notes(found, result.background)
     if upper is None or failing is None:
         if lower is None:
@@ -136,7 +142,7 @@ def _answer(case: Case, result: rates.Measurements) -> Answer:
         f"The cluster sustains {lower.rate:g} messages/s {within}. It fails at {upper.rate:g} "
         "messages/s."
     )
-    return Answer("limit_found", f"{why} Bottleneck: {headline}", action, details)
+    return Answer("limit_found", f"{why} {headline}", action, details)
 
 
 def _bottleneck(
@@ -183,15 +189,15 @@ def _notes(found: Capacity, background: float | None) -> tuple[str, ...]:
         notes.append(f"Other programs used {used} of a host's CPU during the first run.")
     if found.recovered is not None:
         notes.append(
-            "The cluster recovered after the overload: it sustained a lower rate again."
+            "After the overload, the cluster recovered and sustained a lower rate again."
             if found.recovered
             else "The cluster did not recover after the overload: lower rates kept failing."
         )
     if found.contradiction:
         passed, failed = found.contradiction
         notes.append(
-            f"The result is imprecise: one measurement passed at {passed:g} messages/s, and "
-            f"another failed at {failed:g}."
+            "The limit is imprecise, because the measurements disagree. The cluster passed at "
+            f"{passed:g} messages/s, but failed at {failed:g} messages/s."
         )
     return tuple(notes)
 

@@ -20,9 +20,17 @@ class ExperimentSearch(Search[Options]):
 
     Pass the run to start from with --control BUNDLE. Then define the change with --variable,
     --value and --expect, or use --proposal 1 to test what the verdict proposes. To add runs to an
-    inconclusive experiment, use --extend CASE. After an interruption, run the same command to
-    continue.
-    Exit codes: 0 supported, 2 refused, 3 refuted, 4 inconclusive, 5 stopped early.
+    inconclusive experiment, use --extend CASE.
+
+    After an interruption, run the same command to continue.
+
+    \b
+    Exit codes:
+      0  The runs support the hypothesis.
+      2  An argument is invalid, or a requirement is not met.
+      3  The runs refute the hypothesis.
+      4  The result is inconclusive.
+      5  The experiment was stopped early.
     """
 
     OPTIONS = Options

@@ -52,10 +52,15 @@ class Options(commits.Options, frozen=True):
 class HistorySearch(Search[Options]):
     """Plot the cost per message of many revisions.
 
-    Requires --refs A..B or a list of revisions, --stack-build-command and --wukongim-checkout DIR.
-    Each revision is compared with the previous one, and earlier comparisons are reused. The HTML
-    report names the commits that changed a cost or the latency.
-    Exit codes: 0 changes found or ruled out, 2 refused, 4 too few revisions could be measured.
+    The command requires --refs A..B or a list of revisions, --stack-build-command and
+    --wukongim-checkout DIR. Each revision is compared with the previous one, and earlier
+    comparisons are reused. The HTML report names the commits that changed a cost or the latency.
+
+    \b
+    Exit codes:
+      0  The revisions were compared, whether or not a cost changed.
+      2  An argument is invalid, or a requirement is not met.
+      4  Too few revisions could be measured.
     """
 
     OPTIONS = Options

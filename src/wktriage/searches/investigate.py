@@ -123,9 +123,16 @@ class Investigate(Search[Options]):
 
     Start with --scenario NAME or --bundle BUNDLE. Use --case CASE to continue an investigation or
     to confirm a finding of scale. --budget limits the time, and --may-change limits what the
-    experiments may change. After an interruption, run the same command to continue.
-    Exit codes: 0 cause confirmed or healthy, 2 refused, 3 nothing left to try, 4 time used up or
-    undecided.
+    experiments may change.
+
+    After an interruption, run the same command to continue.
+
+    \b
+    Exit codes:
+      0  The cause was confirmed, or the cluster is healthy.
+      2  An argument is invalid, or a requirement is not met.
+      3  No cause was confirmed, and no experiment is left to try.
+      4  The time ran out, or the result is inconclusive.
     """
 
     OPTIONS = Options

@@ -43,13 +43,23 @@ class Options(commits.Options, frozen=True):
 class Regress(Search[Options]):
     """Check whether a revision is slower or costs more per message.
 
-    Requires --base REF. Git revisions also need --stack-build-command, which is saved for later
-    runs. Releases need no build: --base 3.0.0-beta.24 --head 3.0.0-beta.25. Base and head run in
-    parallel until the result is clear. The case directory then contains comparison.json, and
-    comment.md for a pull request. To measure this machine's noise, which shortens later
-    comparisons, pass the same commit as --base and --head. After an interruption, run the same
-    command to continue.
-    Exit codes: 0 same or better, 2 refused, 3 worse, 4 too noisy to tell or not measured.
+    The command requires --base REF. Git revisions also need --stack-build-command, which is saved
+    for later runs. Releases need no build: --base 3.0.0-beta.24 --head 3.0.0-beta.25.
+
+    Base and head run in parallel until the result is clear. The case directory then contains
+    comparison.json, and comment.md for a pull request.
+
+    To measure this machine's noise, which shortens later comparisons, pass the same commit as
+    --base and --head.
+
+    After an interruption, run the same command to continue.
+
+    \b
+    Exit codes:
+      0  The --head revision is as good as the --base revision, or better.
+      2  An argument is invalid, or a requirement is not met.
+      3  The --head revision is worse.
+      4  The measurements are too noisy or incomplete.
     """
 
     OPTIONS = Options

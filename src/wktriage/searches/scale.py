@@ -76,11 +76,18 @@ class Options(search.Options, frozen=True):
 class Scale(Search[Options]):
     """Find the code that grows faster than the cluster does.
 
-    Runs one build with an increasing number of users, channels, members or stored messages, at a
-    fixed message rate. This takes about five minutes. For the best results, pass a server that was
-    built with Go's coverage counters, or use --stack-build-command. After an interruption, run the
-    same command to continue.
-    Exit codes: 0 fitted, 2 refused, 3 findings with --fail-on findings, 4 not enough evidence.
+    The command runs one build with an increasing number of users, channels, members or stored
+    messages, at a fixed message rate. This takes about five minutes. For the best results, pass a
+    server that was built with Go's coverage counters, or use --stack-build-command.
+
+    After an interruption, run the same command to continue.
+
+    \b
+    Exit codes:
+      0  The growth of the costs was measured.
+      2  An argument is invalid, or a requirement is not met.
+      3  A cost grows faster than expected, and you passed --fail-on findings.
+      4  There is not enough evidence for a result.
     """
 
     OPTIONS = Options

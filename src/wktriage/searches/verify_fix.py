@@ -78,11 +78,20 @@ class Options(commits.Options, frozen=True):
 class VerifyFix(Search[Options]):
     """Check whether a fix solves the problem of a case.
 
-    Requires --case ID, --stack-build-command and --wukongim-checkout DIR. With the fix, the
-    regression test must pass and the case's scenario must improve by more than the noise. That
-    scenario, smoke-default and sampled-correctness must also be healthy. For a finding of scale,
-    the growth exponent must fall instead. After an interruption, run the same command to continue.
-    Exit codes: 0 verified, 2 refused, 3 not verified, 4 the p99 or delivery time was not measured.
+    The command requires --case ID, --stack-build-command and --wukongim-checkout DIR.
+
+    With the fix, the regression test must pass and the case's scenario must improve by more than
+    the noise. That scenario, smoke-default and sampled-correctness must also be healthy. For a
+    finding of scale, the growth exponent must fall instead.
+
+    After an interruption, run the same command to continue.
+
+    \b
+    Exit codes:
+      0  The fix passed all checks.
+      2  An argument is invalid, or a requirement is not met.
+      3  The fix did not pass all checks.
+      4  The result is inconclusive. For example, a latency was not measured.
     """
 
     OPTIONS = Options

@@ -94,7 +94,7 @@ def test_every_restart_of_a_crash_loop_is_counted(tmp_path: Path) -> None:
 
 def test_messages_that_were_never_sent_are_not_added_to_lost_ones() -> None:
     shares = {"failed_receives": 0.02, "not_sent": 0.16}
-    lost, unsent = impact(verdict_with(symptom={"shares": shares})).split(", ")
+    lost, unsent = impact(verdict_with(symptom={"shares": shares})).split(" and ")
     assert (lost.split()[0], unsent.split()[0]) == ("2", "16")
     assert "not_sent" in IMPACTS[unsent.partition("% ")[2]]
 

@@ -123,7 +123,7 @@ def test_last_words_lead_to_the_line_of_the_configuration(
     assert analyzed["category"] == "baseline_health"
     assert analyzed["nodes"] == [name] * (name != SIM)
     assert words in analyzed["headline"]
-    assert f"{setting} in {SOURCES[name]}" in str(analyzed["next_experiment"]["action"])
+    assert f'"{setting}" in {SOURCES[name]}' in str(analyzed["next_experiment"]["action"])
     cited = {c["file"].split("/")[0]: c["line"] for c in analyzed["reasons"][0]["citations"]}
     assert (cited["logs"], cited["config"]) == (5, line)
 

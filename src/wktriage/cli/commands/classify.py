@@ -138,7 +138,12 @@ def classify(
     WKTRIAGE_PROMETHEUS_USER and WKTRIAGE_PROMETHEUS_PASSWORD, or WKTRIAGE_PROMETHEUS_TOKEN. To read
     a value from a file, append _FILE to the variable's name.
 
-    Exit codes: 0 healthy, 3 a problem was found, 4 inconclusive, 5 the baseline failed.
+    \b
+    Exit codes:
+      0  The cluster is healthy.
+      3  A problem was found.
+      4  The result is inconclusive.
+      5  The baseline run failed, or the cluster or the load did not start.
     """
     checkout = _checkout(checkout, revision)
     if reference and out and is_bundle(out):

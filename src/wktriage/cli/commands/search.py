@@ -60,8 +60,11 @@ def reproduce(bundle: Path, **options: list[str]) -> int:
 
     BUNDLE is a directory, a tar archive, a run id, an incident name or "latest" (the default).
 
-    Exit codes: 0 same verdict and cause, 3 different verdict or cause, 4 the runs are not
-    comparable.
+    \b
+    Exit codes:
+      0  Both runs have the same verdict and cause.
+      3  The verdict or the cause is different.
+      4  The runs cannot be compared.
     """
     where = str(bundle.expanduser().absolute())
     return run_to_answer("playbooks/reproduce.yml", options, bundle=where)

@@ -467,7 +467,7 @@ class Statements:
             growth.exponent,
             expected,
             [round(value) for value in growth.values],
-            f"runs in {seconds:.0f} s" if seconds else "runs",
+            f"executions in {seconds:.0f} s" if seconds else "executions",
             seconds=seconds,
             blocks=[(b, n[: self._largest + 1]) for b, n in sorted(function.counts.items())],
         )

@@ -1120,7 +1120,7 @@ signals:
       Mean duration of a delivery batch, with its wait in the queue by Little's law; cluster: max
     source: metrics/
   - name: traced_delivery_time
-    title: typical delivery latency
+    title: delivery latency in traces
     unit: "s"
     scope: cluster
     meaning: >-

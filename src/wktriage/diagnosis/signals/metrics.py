@@ -245,7 +245,7 @@ class Metrics:
             return f"another node answered at the address of {node}"
         if after is None:
             reason = self.bundle.error(self.file(node))
-            return f"the final scrape of {node} is missing" + (f": {reason}" if reason else "")
+            return f"the final metrics of {node} are missing" + (f" ({reason})" if reason else "")
         if family in self.missing(node):
             return f"{node} does not export {self.missing(node)[family]}"
         if not after.known(family):

@@ -174,7 +174,7 @@ def _related_setting(
     remedy = (
         " (stop the program that uses that port, or set port_offset)" if IN_USE in words else ""
     )
-    return f"{setting.name} in {source}{remedy}", [cite]
+    return f'the setting "{setting.name}" in {source}{remedy}', [cite]
 
 
 def _named(words: str, settings: list[_Setting]) -> _Setting | None:

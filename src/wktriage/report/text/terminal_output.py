@@ -16,7 +16,7 @@ from wktriage.core.categories import ABSTAIN, HEALTHY
 from wktriage.core.tables import TABLE
 from wktriage.core.terminal import visible
 from wktriage.diagnosis.document import Verdict
-from wktriage.diagnosis.text import BEFORE_UNIT, show
+from wktriage.diagnosis.text import BEFORE_UNIT, counted, show
 from wktriage.report.source import DIFF
 from wktriage.report.text import changes, critical_path, verdict_text
 from wktriage.verdict import queries
@@ -45,9 +45,9 @@ _GATE_RANKS = {"at fault": 0, "gate": 1, "changed": 2}
 _OLD_DATA = "history_sensitive"
 _CONFIRM_CHANGE = "A single comparison can be wrong. To confirm it with repeated runs, use:"
 _LATENCIES = {
-    "send_server_latency_mean": "mean latency",
-    "client_latency_p99": "p99",
-    "send_server_latency_p99": "p99",
+    "send_server_latency_mean": "Mean latency",
+    "client_latency_p99": "P99 latency",
+    "send_server_latency_p99": "P99 latency",
 }
 
 
@@ -125,7 +125,7 @@ def verdict_rows(
         *((_GATE_RANKS[row[0]], [row]) for row in verdict_text.gate_rows(verdict)),
         (0, _reason(verdict, "stages", "stages")),
         (7 if "gate" in verdict else 0, _reason(verdict, "queues", "queues")),
-        (0 if verdict["component"] == "presence" else 4, _reason(verdict, "deliveries", "step")),
+        (0 if verdict["component"] == "presence" else 4, _reason(verdict, "deliveries", "detail")),
         (2 if verdict["component"] == "node_process" else 4, _reason(verdict, "routes", "also")),
         (0, _first("note", _uncounted(verdict))),
         (
@@ -199,7 +199,8 @@ def _asks_where(verdict: Verdict) -> bool:
 
 
 def _first(label: str, texts: Sequence[str]) -> list[Row]:
-    more = f" The report lists {len(texts) - 1} more." if texts[1:] else ""
+    noun = {"note": "more skipped check", "finding": "more finding"}.get(label, "more problem")
+    more = f" The report lists {counted(len(texts) - 1, noun)}." if texts[1:] else ""
     return [(label, text + more) for text in texts[:1]]
 
 
@@ -259,9 +260,9 @@ def _answer(verdict: Verdict) -> list[Row]:
     impact = verdict_text.impact(verdict)
     noticed = [impact] if impact not in ("none", "unknown") else []
     if noticed := noticed + _latency(verdict):
-        seen = "step" if verdict["symptom"]["kind"] == "miscounted_deliveries" else "seen"
+        seen = "detail" if verdict["symptom"]["kind"] == "miscounted_deliveries" else "seen"
         label = seen if unexplained else "cause"
-        return [(None, f"{state}  {'; '.join(noticed)}"), (label, headline), where]
+        return [(None, f"{state}  {'. '.join(noticed)}."), (label, headline), where]
     return [(None, f"{state}  {headline}"), where]
 
 
@@ -280,7 +281,8 @@ def _achieved(verdict: Verdict) -> str:
     )
     if not isinstance(rate, int | float) or not (p99 := client or server):
         return ""
-    return f"{float(f'{rate:.3g}'):g} messages/s, p99 {show(p99, 's')}. "
+    rounded = float(f"{rate:.3g}")
+    return f"The cluster handled {rounded:g} messages/s (p99 latency: {show(p99, 's')}). "
 
 
 def _latency(verdict: Verdict) -> list[str]:
@@ -288,7 +290,7 @@ def _latency(verdict: Verdict) -> list[str]:
     criteria = verdict["scenario"]["success_criteria"]
     missed = {each["signal"]: each for each in criteria if each["met"] is False}
     return [
-        f"{words} {show(queries.signal(verdict, name), 's')} "
+        f"{words} was {show(queries.signal(verdict, name), 's')} "
         f"(limit: {missed[name]['limit'].removeprefix('at most ')})"
         for name, words in _LATENCIES.items()
         if name in missed and verdict["symptom"]["kind"] == "capacity"
@@ -326,7 +328,7 @@ def _next(verdict: Verdict, step: verdict_text.NextStep) -> list[Row]:
     elif verdict["category"] == HEALTHY and proposed["command"] == proposed["experiment"]:
         text = "To confirm this finding at a lower load, run:"
     elif verdict["hypothesis"]["id"] == "accumulated_data":
-        text = "Keep the old data to reproduce the failure. To confirm that empty data works, run:"
+        text = "Keep the old data to reproduce the failure. To test again without that data, run:"
     elif place and proposed["by"] == "person" and step.experiment:
         text = "Before you change the code, confirm this cause at a lower load:"
         command = step.experiment

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from wktriage.core import commands
 from wktriage.diagnosis.document import NextExperiment, Unknown, Verdict
 from wktriage.diagnosis.findings.finding import LEAKS
-from wktriage.diagnosis.text import LIKELY, confidence_word, counted
+from wktriage.diagnosis.text import LIKELY, confidence_word, counted, join
 from wktriage.report.text import changes
 from wktriage.verdict.queries import by_position, cause, decided_by_client, is_standalone, signal
 from wktriage.verdict.wording.templates import say
@@ -90,7 +90,7 @@ def impact(verdict: Verdict) -> str:
         share = sum(shares.get(kind, 0.0) for kind in kinds)
         if share >= 0.001 or (share > 0 and symptom["kind"] in kinds):
             parts.append(f"{_rounded(share)} {words}")
-    parts[:1] = [part.replace("%", "% of messages") for part in parts[:1]]
+    parts = [join(parts).replace("%", "% of messages", 1)] if parts else []
     # Failed receives are the same losses, as the clients counted them.
     miscounted = _miscounted(verdict) if symptom["kind"] != "failed_receives" else []
     parts += miscounted
@@ -108,7 +108,7 @@ def impact(verdict: Verdict) -> str:
     if regression := changes.regression(verdict):
         parts.append(regression)
     if parts:
-        return ", ".join(parts)
+        return ". ".join(part[0].upper() + part[1:] for part in parts)
     simulated = signal(verdict, "workload_ran")
     if simulated is False and signal(verdict, "sim_ever_running") is not None:
         return say("impact_nothing_sent")

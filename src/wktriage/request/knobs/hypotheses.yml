@@ -118,7 +118,7 @@ hypotheses:
       variable: start of {{ nodes }}
       from: fails
       to: succeeds
-      person: Fix the startup error of {{ nodes }}. It refers to {{ node_last_words_about }}.
+      person: Fix the startup error of {{ nodes }}. The error is about {{ node_last_words_about }}.
       check: nodes_never_up == 0
     expected_result: Every node starts.
     stop_condition: Stop when a node exits with a different error.
@@ -131,7 +131,7 @@ hypotheses:
       variable: start of the simulator
       from: fails
       to: succeeds
-      person: Fix the simulator's startup error. It refers to {{ sim_last_words_about }}.
+      person: Fix the startup error, which is about {{ sim_last_words_about }}.
       check: sim_ever_running == true
     expected_result: The simulator runs.
     stop_condition: Stop when the simulator exits with a different error.
@@ -491,7 +491,7 @@ hypotheses:
       variable: state of {{ nodes }}
       from: paused
       to: running throughout
-      person: Use "{{ unpause }}", and find out why {{ nodes }} {{ was }} paused.
+      person: Resume {{ nodes }} with "{{ unpause }}". Find out what paused {{ it }}.
       check: not any_node(node_paused == true)
     expected_result: The same run is healthy.
     stop_condition: Stop when {{ they }} {{ is }} paused again.
@@ -503,7 +503,7 @@ hypotheses:
       variable: state of {{ nodes }}
       from: down
       to: running throughout
-      person: "Check the exit code and last log lines in the report, and start {{ nodes }} again ({{ start }})."
+      person: "Check the exit code and the last log lines in the report. Start {{ nodes }} again ({{ start }})."
       check: nodes_unreachable == 0 and nodes_restarted == 0
     expected_result: The same run is healthy.
     stop_condition: Stop when {{ they }} {{ goes }} down again.
@@ -555,7 +555,7 @@ hypotheses:
       from: freezing at times
       to: working throughout
       person: >-
-        Find out what froze {{ nodes }}: a debugger, a VM snapshot, a frozen cgroup or swapping.
+        Find out what froze {{ nodes }}. Possible causes are a debugger, a VM snapshot, a frozen cgroup and swapping.
       check: nodes_frozen == 0
     expected_result: A send takes less than 1 s inside the servers (p99).
     stop_condition: Stop when two runs without a freeze are just as slow.
@@ -569,8 +569,8 @@ hypotheses:
       from: closed during the run
       to: kept open
       person: >-
-        Find out what closes the connections to {{ nodes }}. Check the close reasons in the metrics, and any proxies or
-        firewalls.
+        Find out what closes the connections to {{ nodes }}. Check proxies, firewalls and the disconnect reasons in
+        the metrics.
       check: connections_lost == 0
     expected_result: No connection is lost, and no send fails.
     stop_condition: Stop at the first lost connection.
@@ -676,7 +676,9 @@ hypotheses:
       variable: cluster port of {{ nodes }}
       from: slow, lossy or blocked
       to: clean
-      person: Look for firewall rules, limits and packet loss on the cluster port of {{ nodes }}, in both directions.
+      person: >-
+        Check the traffic to and from the cluster port of {{ nodes }}. Look for firewall rules, rate limits and packet
+        loss.
       check: push_errors == 0 and not any_node(push_rpc_latency_to_vs_others >= 4)
     expected_result: Calls to every node take the same time, and the run is healthy.
     stop_condition: Stop when two runs on a clean network report the same node.
@@ -704,8 +706,8 @@ hypotheses:
       from: running with stuck channels
       to: restarted
       person: >-
-        Restart {{ nodes }}, and search the error log for channel_append_batch_failed to find the channels. If they
-        stay stuck, the server has a bug.
+        To find the stuck channels, search the error log for channel_append_batch_failed. Restart {{ nodes }}.
+        If the channels stay stuck, the server has a bug.
       check: append_errors_backpressured == 0
     expected_result: No send fails.
     stop_condition: Stop when the restarted node refuses messages within a minute.
@@ -730,7 +732,7 @@ hypotheses:
       variable: path from the clients to {{ nodes }}
       from: lossy, slow or filtered
       to: clean
-      person: Look for firewall rules, limits and packet loss between the clients and {{ nodes }}.
+      person: Look for a firewall, throttling or packet loss between the clients and {{ nodes }}.
       check: sim_tcp_retransmit_ratio < 0.02 and achieved_rate_ratio >= 0.95
     expected_result: No send fails.
     stop_condition: Stop when two runs on a clean path fail in the same way.
@@ -823,7 +825,7 @@ hypotheses:
       variable: leaders of the slots
       from: changing while users are connected
       to: settled
-      person: Wait for stable slot leaders before users connect, and avoid restarts.
+      person: Connect users only after leader elections have finished. Avoid restarts.
       check: users_without_route == 0
     expected_result: Every user has a route, and no delivery is lost.
     stop_condition: Stop if routes are missing although no leader moved, and compare their TTL with the heartbeat.
@@ -835,7 +837,7 @@ hypotheses:
       variable: code of that step
       from: as it is
       to: passing on each delivery once
-      person: Find and fix the code that drops or retries deliveries at this step.
+      person: Find and fix the code that drops or repeats these deliveries.
       check: deliveries_lost_ratio == 0 and deliveries_repeated_ratio == 0
     expected_result: Every delivery happens exactly once.
     stop_condition: Stop if the count of another step is wrong, and investigate that step.

@@ -221,7 +221,7 @@ def _by_signals(deciding: Sequence[SignalChange]) -> Answer:
     named = [row for row in deciding if row.change == outcome]
     if outcome != UNCLEAR:
         site = next(filter(None, map(_call_site, named)), "")
-        return Answer(outcome, f"Head is {outcome}: {_listed(named)}.{site}")
+        return Answer(outcome, f"Head is {outcome} than base: {_listed(named)}.{site}")
     if (first := likeliest_regression(named)) is None:
         return Answer(
             outcome,

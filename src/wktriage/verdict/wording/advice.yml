@@ -5,7 +5,7 @@
 baseline_failed: Do not start a high-rate run until the smoke-default scenario passes on this cluster.
 classify_before_optimisation: Messages failed. Fix the failures before you optimize performance.
 evidence_class: >-
-  This run used existing data. Do not compare its performance with a clean run.
+  This run started with old data. Do not compare it with a run that started empty.
   {% if no_clean_run %}There is no clean run yet: {{ no_clean_run }}.{% endif %}
 client_is_the_limit: The simulator was the bottleneck, so this run did not measure the servers' limits.
 isolate_before_mixed: Person and group traffic ran together. Run the isolated scenarios first.
@@ -44,7 +44,7 @@ isolate_variable: traffic mix
 isolate_from: "{{ run.count('person_channels') }} person and {{ run.count('group_channels') }} group channels together"
 isolate_to: >-
   {% if run.isolates %}{{ run.isolates | join(' first, then ') }}
-  {% else %}the person channels and the group channels separately{% endif %}
+  {% else %}person and group channels separately{% endif %}
 isolate_expected_result: >-
   If one isolated scenario fails in the same way, that kind of traffic is the cause. If both are healthy, their combined
   load is too high, or they interfere with each other.

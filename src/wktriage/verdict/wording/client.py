@@ -135,7 +135,6 @@ def _fault_response(
         "impact": say(
             "fault_impact",
             affected=signal_set.value("affected_channels"),
-            channels=len(history.channels),
             affected_users=signal_set.value("affected_users"),
             users=len({user for channel in history.channels.values() for user in channel.users}),
             late=signal_set.value("sends_late_in_fault"),

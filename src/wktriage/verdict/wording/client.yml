@@ -2,8 +2,8 @@
 # What the verifying client observed (Jinja; diagnosis/clients/ has the facts).
 
 anomaly: >-
-  {% if kind == 'stale_reads' %}History reads missed {{ count | counted('acknowledged message') }} that
-  appeared later (stale reads).
+  {% if kind == 'stale_reads' %}{{ count | counted('acknowledged message') }} appeared in the channel history
+  only after a delay (stale reads).
   {% else %}The client found {{ count | counted(*anomaly_nouns[kind]) }} in
   {{ channels | length | counted('channel') }}.{% endif %}
 
@@ -12,7 +12,8 @@ durability: >-
   lost.
   {% elif unverified %}No loss was found, but {{ unverified }} of {{ acknowledged | counted('acknowledged message') }}
   could not be read back.
-  {% elif acknowledged %}None of the verifying client's {{ acknowledged }} acknowledged messages was lost.
+  {% elif acknowledged %}No acknowledged message was lost. The verifying client checked
+  {{ acknowledged | counted('message') }}.
   {% else %}No message of the verifying client was acknowledged.{% endif %}
 
 # `sends` and `deliveries` are seconds, or none if a channel did not recover.
@@ -24,13 +25,13 @@ fault_recovery: >-
   {% if sends is not none %}Sends {{ 'recovered in ' ~ sends | show('s') if sends else 'were not interrupted' }},
   but deliveries did not become stable.{% endif %}
   {% elif not deliveries %}No send or delivery took longer than {{ deadline | show('s') }} after {{ fault }}.
-  {% else %}After {{ fault }}, sends {{ 'recovered in ' ~ sends | show('s') if sends else 'continued' }} and deliveries
-  {{ '' if sends else 'recovered' }} in {{ deliveries | show('s') }} (limit: {{ limit | show('s') }}).
+  {% else %}After {{ fault }}, sends {{ 'recovered in ' ~ sends | show('s') if sends else 'continued' }}.
+  Deliveries recovered in {{ deliveries | show('s') }} (limit: {{ limit | show('s') }}).
   {% endif %}
 
 fault_impact: >-
-  {% if affected %}{{ affected }} of {{ channels | counted('channel') }} and {{ affected_users }} of
-  {{ users | counted('user') }} had {% else %}The users had {% endif %}
+  {% if affected %}{{ affected_users }} of {{ users | counted('user') }} {{ 'was' if affected_users == 1 else 'were' }}
+  affected. They{% else %}The users{% endif %} had
   {{ [late | counted('late or failed send'), missed | counted('missed delivery', 'missed deliveries'),
       duplicates | counted('duplicate') if duplicates else '',
       reordered | counted('reordered delivery', 'reordered deliveries') if reordered else ''] | listing }}.

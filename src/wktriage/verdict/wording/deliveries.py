@@ -81,12 +81,11 @@ def _routes(bundle: Bundle, outage: presence.Outage) -> MissingRoutes:
     moves = presence.moves_behind(bundle, outage)
     citations = cite_counts(bundle, outage.worst, "routes")[:3]
     citations += [bundle.cite(presence.CLUSTER_VIEWS, line=m.line) for m in moves[:MOVES_SHOWN]]
-    names = {node.id: node.name for node in bundle.topology.nodes}
     return {
         "users": round(outage.users),
         "connected": round(outage.connected),
         "moved_slots": sorted({move.slot for move in moves}),
         "back": iso(outage.back),
-        "text": say("missing_routes", outage=outage, moves=moves, names=names),
+        "text": say("missing_routes", outage=outage, moves=moves),
         "citations": [citation.as_dict() for citation in dict.fromkeys(citations)],
     }

@@ -9,27 +9,23 @@ step_title: >-
 miscount: >-
   {% set share, order = miscount.step_share | percent, delivery_steps | list %}
   {% if order.index(miscount.step) - order.index(miscount.previous) > 1 %}
-  {{ share }} of the deliveries were {{ 'lost' if miscount.difference < 0 else 'duplicated' }} between the steps
+  {{ share }} of deliveries were {{ 'lost' if miscount.difference < 0 else 'duplicated' }} between the steps
   "{{ delivery_steps[miscount.previous] }}" and "{{ delivery_steps[miscount.step] }}"
-  {%- else %}{{ share }} of the {{ (lost_at if miscount.difference < 0 else repeated_at)[miscount.step] }}{% endif %}
+  {%- else %}{{ share }} of {{ (lost_at if miscount.difference < 0 else repeated_at)[miscount.step] }}{% endif %}
   {%- if miscount.node %} (all on {{ miscount.node }}){% endif %}
 miscount_in_window: >-
-  {% include 'miscount' %},
-  {% if whole %}throughout the run{% else %}from second {{ seconds[0] }} to {{ seconds[1] }}{% endif %}.
+  {% include 'miscount' %}.
+  {% if not whole %}This happened
+  {% if seconds[0] %}{{ seconds[0] }} to {{ seconds[1] }} s into the run
+  {%- else %}in the first {{ seconds[1] }} s{% endif %}.{% endif %}
 
 unrouted_users: >-
   {{ outage.users | show }} of {{ outage.connected | show }} connected users had no presence route
 missing_routes: >-
-  {% set slots = moves | map(attribute='slot') | unique | sort | map('string') | list %}
-  {% set ends = moves | map(attribute='old') | unique | list + moves | map(attribute='new') | unique | list %}
-  {% include 'unrouted_users' %}
-  {%- if moves %} after the
-  {% if slots[4:] %}leaders of {{ slots | length }} slots
-  {% else %}{{ 'leaders of slots' if slots[1:] else 'leader of slot' }} {{ slots | listing }}{% endif %}
-  {% if ends | length == 2 and ends[0] != ends[1] %}moved from {{ names.get(ends[0], 'node %d' % ends[0]) }} to
-  {{ names.get(ends[1], 'node %d' % ends[1]) }}{% else %}changed{% endif %}
-  (first seen at {{ moves[0].time | clock }}){% endif %}.
-  {% if outage.back %}All routes were restored by {{ outage.back | clock }}.
+  {{ outage.users | show }} of {{ outage.connected | show }} connected users could not receive messages.
+  {% if moves %}The servers lost their presence routes after a slot leader changed.
+  {% else %}The servers had no presence route to these users.{% endif %}
+  {% if outage.back %}The routes were back by {{ outage.back | clock }}.
   {% else %}Routes were still missing at {{ outage.last_seen | clock }}.{% endif %}
 
 words:
@@ -42,12 +38,12 @@ words:
     received: acknowledged by the receiver
   lost_at:
     handed: acknowledged messages never reached the delivery stage
-    recipients: channels' members were not resolved as recipients
-    bound: deliveries were not routed to a client session
+    recipients: channel members were not resolved as recipients
+    bound: deliveries never reached a client session
     written: deliveries were routed to a session, but never sent to the client
-    received: deliveries were sent but not acknowledged by the receiver
+    received: deliveries were sent to a client that did not acknowledge them
   repeated_at:
     handed: acknowledged messages entered the delivery stage twice
-    recipients: channels' members were resolved as recipients twice
+    recipients: channel members were resolved as recipients twice
     bound: deliveries were routed to a client session twice
-    written: deliveries were routed once but sent to the client twice
+    written: deliveries were written to the client's connection twice

@@ -67,8 +67,8 @@ Logged: >-
   {# N stands for words that differ from line to line. #}
   The error "{{ (' ' ~ finding.error ~ ' ') | replace(' N ', ' … ') | replace(' N: ', ' …: ') | trim }}"
   was logged {{ count | counted('time') }}
-  {%- if finding.frame.file %} at {{ finding.frame.file }}:{{ finding.frame.line }}{% endif %}
-  {%- if failures %}, while {{ failures | counted('message') }} failed{% endif %}.
+  {%- if finding.frame.file %} at {{ finding.frame.file }}:{{ finding.frame.line }}{% endif %}.
+  {% if failures %}In the same run, {{ failures | counted('message') }} failed.{% endif %}
 Occurs: >-
   {% with message=message, detailed=true, known_day='' %}The log has {% include 'standalone_message' %}.{% endwith %}
 
@@ -91,7 +91,7 @@ Waited: >-
   {% set who = 'Deliveries' if of_deliveries else 'Sends' %}
   {% set where = activities[activity].waiter ~ ' in ' ~ finding.frame | named %}
   {% if finding.per_message and latency and finding.per_message <= latency %}
-  {{ who }} take {{ latency | show('s') }} and wait {{ finding.per_message | show('s') }} {{ where }}.
+  {{ who }} take {{ latency | show('s') }}. They wait {{ finding.per_message | show('s') }} {{ where }}.
   {% else %}
   {{ goroutines | goroutines }} waited {{ where }}.
   {% if finding.per_message and latency %}{{ who }} take {{ latency | show('s') }}.{% endif %}
@@ -104,7 +104,7 @@ WaitedInDumps: >-
   {%- else %}{{ 'grew' if counts[-1] > counts[0] else 'fell' }} from {{ counts[0] | show }} to {{ counts[-1] | show }}
   {%- endif %}{% endif %}.
 WorkersWait: >-
-  A backlog builds up while workers spend {{ finding.share | show('share') }} of their time waiting
+  Work is piling up. The workers spend {{ finding.share | show('share') }} of their time waiting
   {{ activities[activity].waiter }} in {{ finding.frame | named }}.
 Stuck: >-
   {{ goroutines | goroutines }} got stuck on a lock in {{ finding.frame | named }}. The lock holder was not found.
@@ -131,7 +131,7 @@ Gain: >-
 words:
   activities:
     lock: {waiter: for a lock, holder: waits for another lock}
-    sleep: {waiter: for a sleep call, holder: sleeps}
+    sleep: {waiter: for a sleep to end, holder: sleeps}
     full_channel: {waiter: on a full channel, holder: waits on a full channel}
     system_call: {waiter: for a system call, holder: is in a system call}
     runtime: {waiter: for Go's garbage collector or scheduler, holder: waits for Go's runtime}

@@ -59,13 +59,15 @@ other_workload: the simulator did not run the requested workload
 not_profiled: no profiles were requested
 replayed: a replay has only the profiles that were recorded
 no_pprof: the nodes' /debug/pprof endpoint is not accessible
-heap_not_sampled: this run has no series of heap profiles
+heap_not_sampled: this run did not sample the heap over time
 goroutines_not_sampled: the tool that recorded this run does not sample goroutines
 short_window: the measurement is shorter than {{ want | show }} s
 new_connections: the number of connections grew by more than 10 %, which also uses memory and goroutines
 few_goroutine_samples: >-
   the goroutine samples cover only {{ have | round | show }} s of {{ want | round | show }} s
-few_heap_profiles: "{{ have }} of {{ want }} heap profiles are usable"
+few_heap_profiles: >-
+  {% if have %}the check needs {{ want }} usable heap profiles, but found only {{ have }}
+  {% else %}there is no usable heap profile{% endif %}
 few_logs: "{{ have }} of {{ want | show }} log files are present"
 other_program: "{{ names[0] }} has only functions of Go and of dependencies"
 

@@ -3,12 +3,12 @@
 # part at fault, and `missed` has a clause for each missed criterion.
 
 gate_criteria: >-
-  {% if missed %}{% set text = missed.values() | join('; ') %}{{ text[0] | upper }}{{ text[1:] }}.
+  {% if missed %}{% for text in missed.values() %}{{ text[0] | upper }}{{ text[1:] }}. {% endfor %}
   {% if run.result and not run.result.qualification_reached %}The gate stopped during its warm-up.{% endif %}
   {% elif run.ending and run.ending.is_early %}The gate stopped before it could check its thresholds
   ({% for name, code in run.ending.codes.items() %}{{ name }}={{ code }}{{ ' ' if not loop.last }}{% endfor %}).
-  {% elif party == 'nobody' %}The gate's thresholds are met at {{ value('offered_rate') }} sends/s:
-  {{ run.share_over_limit('hot') | percent }} of the hot sends took over {{ run.limit('hot') | show('s') }}, and
+  {% elif party == 'nobody' %}The gate's thresholds are met at {{ value('offered_rate') }} sends/s.
+  {{ run.share_over_limit('hot') | percent }} of the hot sends took over {{ run.limit('hot') | show('s') }}.
   {{ run.share_over_limit('cold') | percent }} of the cold sends took over {{ run.limit('cold') | show('s') }}.
   {% elif run.file_problems %}Some of the gate's files are missing or unreadable.
   {% else %}The available data shows no missed threshold.{% endif %}
@@ -21,7 +21,7 @@ gate_missed: >-
   {% elif row.signal == 'recv_errors' %}{% set messages = (run.final or run.cuts[-1]).messages %}
   {% for name, words in gate_receive_errors.items() if messages[name] -%}
   {{ messages[name] | counted('message') }} {{ words }}{{ ', ' if not loop.last }}{% endfor %} (limit: 0)
-  {% elif row.signal == 'achieved_rate_ratio' %}{{ value | percent }} of the offered rate was achieved
+  {% elif row.signal == 'achieved_rate_ratio' %}the rate was {{ value | percent }} of the target
   (limit: {{ row.limit }})
   {% elif row.signal == 'gate_latency_breaches' %}
   {% for name, count in run.final.latency.warnings.items() if count -%}
@@ -57,7 +57,7 @@ gate_disagreement: >-
   The gate reports "{{ outcome }}" after one breach, but over the whole
   measurement its limits are met.
   {% elif party == 'unknown' %}The gate reports "{{ outcome }}" ({{ run.result.reason }}).
-  {% elif outcome == 'insufficient_evidence' %}The gate itself only reports "{{ outcome }}"
+  {% elif outcome == 'insufficient_evidence' %}The gate's own result is "{{ outcome }}"
   {{- ', because its run ended early' if run.ending and run.ending.is_early }}.
   {% elif outcome == 'product_failure' and party != 'servers' %}The gate reports "{{ outcome }}" for any missed limit,
   but here the cause is in the {{ gate_parties[party] }}.

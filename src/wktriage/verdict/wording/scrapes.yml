@@ -10,9 +10,9 @@ scraped_headline: >-
   {% set stages = times.stages %}
   {% set timer = stages.get('send') or stages.get('commit') or (stages.values() | list + times.timers + [none])[0] %}
   {% if timer %}
-  {{ 'Since the start' if times.since_start == times.nodes else 'Between the scrapes' }},
+  {{ 'Since the start' if times.since_start == times.nodes else 'Between the metric scrapes' }},
   {{ scraped_stage_names.get(timer.name, timer.name) | clean(120) }} took {% include 'scraped_timer' %} on average
-  ({{ timer.observations | counted('observation') }}).
+  (measured {{ timer.observations | counted('time') }}).
   {% if timer.name == 'send' and 'gateway' in stages and stages.gateway.mean > timer.mean / 10 %}Before that, it waited
   {% with timer = stages.gateway %}{% include 'scraped_timer' %}{% endwith %} for a gateway worker.{% endif %}
   {% if slow_commits and timer.name != 'commit' %}
@@ -42,9 +42,11 @@ scraped_read: >-
   {%- if times.unused %}; not used: {{ times.unused | some }} (only the first and last readable scrape of a node's
   latest process are used){% endif %}
 scraped_stages: >-
-  Mean latency of
-  {% for timer in timers %}{{ scraped_stage_names.get(timer.name, timer.name) | clean(120) }}:
-  {% include 'scraped_timer' %}{{ '.' if loop.last else ';' }} {% endfor %}
+  These times are averages.
+  {% for timer in timers %}
+  {{ scraped_stage_names[timer.name] | capitalize if timer.name in scraped_stage_names else timer.name | clean(120) }}
+  took {% include 'scraped_timer' %}.
+  {% endfor %}
 scraped_queues: >-
   {% for timer in waits %}{{ 'Work waited' if loop.first }} {% include 'scraped_timer' %} in the queue of
   {{ timer.name | clean(120) }}{{ '.' if loop.last else ',' }} {% endfor %}

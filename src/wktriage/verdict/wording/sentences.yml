@@ -2,10 +2,12 @@
 # Headlines and reasons (Jinja; the filters are in templates.py). Sentences that cite signals are in explanation.yml.
 
 # The headline of a run without a cause.
-unchecked: "No problem was seen, but the following could not be checked: {{ gaps | join('; ') }}."
+unchecked: >-
+  No problem was seen, but there is not enough evidence to check {{ gaps[0] }}.
+  {% if gaps[1:] %}Evidence is also missing for {{ gaps[1:] | length | counted('other check') }}.{% endif %}
 healthy: >-
   {% set found = ', with ' ~ count | counted('finding') if count else '' %}
-  {% if no_leak_check %}All criteria are met{{ found }}. Leaks were not checked: {{ no_leak_check[0] }}.
+  {% if no_leak_check %}All criteria are met{{ found }}. Memory leaks were not checked, because {{ no_leak_check[0] }}.
   {% elif count %}All criteria are met{{ found }}. {{ first }}
   {% else %}All criteria are met.{% endif %}
 undecided: >-
@@ -13,7 +15,7 @@ undecided: >-
   {% if missing is defined %}Unknown: {{ missing | join('; ') or 'the cause' }}.{% endif %}
 open: >-
   {{ problem }}
-  {% if stage %}The slowest stage is "{{ stage }}" ({{ seconds | show('s') }}).{% endif %}
+  {% if stage %}Messages spend the most time ({{ seconds | show('s') }}) in the stage "{{ stage }}".{% endif %}
   The cause is unknown.
 best_lead: "{{ lead }} This may be the cause, but it is not confirmed."
 
@@ -59,16 +61,17 @@ not_healthy: A success criterion was missed or not measured.
 
 # What changed since the reference (report/text/changes.py).
 changes: >-
-  With run {{ reference }}{% if commit %} ({{ commit[:7] }}{{ ', edited' if edited }}){% endif %}:
-  {% if slower and with_latency %}{{ slower }}, {{ 'and' if more else 'but' }}{% endif %}
+  The reference is run {{ reference }}
+  {%- if commit %} ({{ commit[:7] }}{{ ', edited' if edited }}){% endif %}.
+  {% if slower and with_latency %}{{ slower[0] | upper }}{{ slower[1:] }}.{% endif %}
   {% set more_cost = (more | length | counted('function costs', 'functions cost')) ~ ' more' %}
-  {% if not compared %}functions cannot be compared, because the runs lack matching profiles of all nodes.
+  {% if not compared %}Functions cannot be compared, because the runs lack matching profiles of all nodes.
   {% elif more and less %}{{ more_cost }}, and {{ less | length | counted('costs', 'cost') }} less.
   {% elif more %}{{ more_cost }}.
-  {% elif slower %}no function explains the higher latency. {{ 'Background load may be the cause.' if not caveats }}
+  {% elif slower %}No function explains the higher latency. {{ 'Background load may be the cause.' if not caveats }}
   {% elif less %}{% set function, amount, title, unit = removed[0] %}
-  your change removed {{ amount | show(unit) }} ({{ title }}) in {{ function }}.
-  {% else %}no function's cost changed.
+  Your change removed {{ amount | show(unit) }} ({{ title }}) in {{ function }}.
+  {% else %}No function's cost changed.
   {% set seen = [cpu and cpu | show('s') ~ ' of CPU time', allocated and allocated | show('bytes')] | select | list %}
   {% if seen and not caveats %}
   The detection limit is {{ seen | join(' or ') }} per message.{% endif %}{% endif %}
@@ -85,7 +88,7 @@ drift: >-
   {% if functions %}{{ functions[0] }}
   {{ 'and %d more cost' | format(functions | length - 1) if functions[1:] else 'costs' }} more
   {%- else %}{{ slower }}{% endif %}.
-no_reference: There is no reference run yet. Runs of later builds will be compared with this run.
+no_reference: There is nothing to compare with yet. Later builds will be compared with this run.
 edited: >-
   {% set diff = 'The diff from ' ~ since ~ ', ignoring local edits of the reference,' if since else 'The diff' %}
   {% if unread %}It is unknown whether the diff touches {{ function }}: the checkout has changed since the run.

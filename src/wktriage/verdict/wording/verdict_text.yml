@@ -2,16 +2,16 @@
 # Sentences about a verdict for the terminal and the reports (Jinja; see report/text/verdict_text.py).
 
 # The impact on users, for each criterion of deliveries that can be missed.
-impact_delivery_delay: deliveries take {{ value | show('s') }}
+impact_delivery_delay: a delivery took {{ value | show('s') }} on average
 impact_deliveries_unacknowledged_ratio: "{{ value | show('share') }} of deliveries were not acknowledged"
-impact_deliveries_per_message: only {{ value | show('ratio') }} deliveries per message
+impact_deliveries_per_message: each message led to only {{ value | show('ratio') }} deliveries
 impact_users_without_route_ratio: "{{ value | show('share') }} of the connected users got no deliveries"
 impact_miscount: >-
   {{ share | percent }} of deliveries
   {{ {'lost': 'were lost', 'repeated': 'were duplicated', 'received': 'were not acknowledged'}[kind] }}
-impact_heap_leak: memory keeps growing
+impact_heap_leak: memory usage keeps growing
 impact_goroutine_leak: the goroutine count keeps growing
-impact_nothing_sent: no message was sent
+impact_nothing_sent: No message was sent
 
 problem_start: >-
   {{ day }}
@@ -20,10 +20,11 @@ problem_start: >-
 
 next_change: >-
   {% if kind == 'recur' %}Repeat the run
-  {% elif kind == 'isolate' %}To find out which traffic is the cause, run {{ after }}
+  {% elif kind == 'isolate' %}To find out which kind of traffic causes this, run {{ after }}
   {% elif before == after %}{{ variable }}
   {% elif after == 'not set' %}Remove the setting {{ variable }} (currently {{ before }})
-  {% else %}Change {{ variable }} {% if kind != 'state' %}from {{ before }}{% endif %} to {{ after }}{% endif %}
+  {% else %}Change {{ 'the rate per channel' if variable == 'rate' else variable }}
+  {% if kind != 'state' %}from {{ before }}{% endif %} to {{ after }}{% endif %}
 
 # `options` are pairs of a variable and its value; `left_out` are settings of the run that the command lacks.
 command_note: >-

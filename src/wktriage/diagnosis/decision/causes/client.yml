@@ -38,8 +38,8 @@ causes:
     category: {capacity: client_bottleneck}
     message:
       - >-
-        The load uses too few channels: only {{ in_flight_limit | counted('message') }} can be in flight, which cannot
-        reach a rate of {{ offered_rate }}.
+        The load has too few channels to reach a rate of {{ offered_rate }}. The simulator can send only
+        {{ in_flight_limit | counted('message') }} at a time.
       - "A send takes {{ send_server_latency_mean }} in the servers."
     incidents: [one-sender]
     hypothesis: more_senders
@@ -52,7 +52,7 @@ causes:
     category: {capacity: client_bottleneck}
     message:
       - >-
-        The simulator sends only {{ in_flight_limit | counted('message') }} at a time, so it cannot reach
+        The simulator sends only {{ in_flight_limit | counted('message') }} at a time, so it cannot reach a rate of
         {{ offered_rate }}.
       - "A send takes {{ send_server_latency_mean }} in the servers."
     incidents: [c02, one-in-flight]
@@ -72,7 +72,7 @@ causes:
       and (send_errors == 0 or sendack_errors == 0) and not seen(any_node(sends_missing_vs_peers >= 0.5))
     category: {failed_sends: client_bottleneck, failed_receives: client_bottleneck, capacity: client_bottleneck}
     message:
-      - "The simulator has reached its CPU limit ({{ sim_cpu_of_limit }})."
+      - "The simulator is short of CPU. It used {{ sim_cpu_of_limit }} of its CPU limit."
       - "The slowest worker is {{ slowest_worker }}."
       - "The simulator was throttled in {{ sim_throttled_ratio }} of the CPU periods."
       - "A send takes only {{ send_server_latency_mean }} in the servers."

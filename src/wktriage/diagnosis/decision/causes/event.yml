@@ -199,10 +199,10 @@ causes:
     message:
       - if: any_node(node_standstill_ratio > 0)
         say: >-
-          {{ nodes }} froze{{ at }}: {{ its }} process used no CPU and did not answer while the other nodes worked.
+          {{ nodes }} froze{{ at }}. {{ They }} used no CPU and did not answer requests.
       - if: not seen(any_node(node_standstill_ratio > 0))
         say: >-
-          {{ nodes }} froze{{ at }}: {{ they }} did not answer while the other nodes worked.
+          {{ nodes }} froze{{ at }}. {{ They }} did not answer, but the other nodes kept working.
     incidents: [p01, q03]
     hypothesis: peer_stalls
 
@@ -262,7 +262,8 @@ causes:
       {failed_sends: online_churn, failed_receives: online_churn, capacity: online_churn, no_impact: online_churn}
     message:
       - >-
-        {{ nodes }} lost {{ connections_lost | counted('client connection') }}{{ at }} while {{ they }} kept running.
+        {{ nodes }} lost {{ connections_lost | counted('client connection') }}{{ at }}, although {{ they }} kept
+        running.
       - {if: sim_restarts == 0, say: The simulator does not reopen them.}
     incidents: [gateway-reset3]
     hypothesis: connection_path

@@ -13,7 +13,8 @@ causes:
     everywhere: {category: local_capacity, component: host}
     message:
       - >-
-        GOMAXPROCS is {{ node_processors }} on {{ nodes }}, which is {{ node_processors_per_cpu }} times the CPU quota.
+        GOMAXPROCS is too high on {{ nodes }}. It is set to {{ node_processors }}, which is
+        {{ node_processors_per_cpu }} times the CPU quota.
       - "All of these threads stop together when the quota is used up."
     incidents: [g02]
     hypothesis: go_processors
@@ -69,8 +70,7 @@ causes:
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
       - >-
-        The nodes refused to load {{ activation_rejected | counted('channel') }} because they reached their channel
-        limit.
+        The nodes reached their channel limit and refused to load {{ activation_rejected | counted('channel') }}.
     incidents: [channel-limit]
     hypothesis: more_channels
 

@@ -24,7 +24,7 @@ causes:
     message:
       - if: any_node(peer_connects >= 50)
         say: >-
-          {{ nodes }} cannot reach the other nodes: {{ they }} tried to connect {{ peer_connects | counted('time') }}.
+          {{ nodes }} cannot reach the other nodes. {{ They }} tried to connect {{ peer_connects | counted('time') }}.
       - if: any_node(push_errors_to >= 3)
         say: "Deliveries from the other nodes to {{ nodes }} failed {{ push_errors_to | counted('time') }}."
       - if: not seen(any_node(push_errors_to >= 3)) and not seen(any_node(peer_connects >= 50))
@@ -58,7 +58,8 @@ causes:
         say: >-
           Clients stay connected to {{ nodes }}, but few of their messages reach {{ it }}.
       - >-
-        Packets between the clients and {{ nodes }} are lost: {{ sim_tcp_retransmit_ratio }} of the simulator's TCP
+        Packets between the clients and {{ nodes }} are being lost. {{ sim_tcp_retransmit_ratio }} of the simulator's
+        TCP
         segments were retransmitted.
     incidents: [gwloss3, gateway-loss, busy-gateway-loss]
     hypothesis: client_network
@@ -94,8 +95,9 @@ causes:
     category: {failed_sends: send_path, failed_receives: delivery_path, capacity: server_hot_path}
     message:
       - >-
-        Some channels are stuck. {{ nodes }} rejected {{ append_errors_backpressured | counted('append') }} with a
-        backpressure error, although the wait for a worker is only {{ append_pool_wait_mean }}.
+        Some channels are stuck. {{ nodes }} rejected {{ append_errors_backpressured | counted('write') }} with a
+        backpressure error, but {{ its }} workers were not overloaded.
+      - "A write waited only {{ append_pool_wait_mean }} for a worker."
     incidents: [severed2]
     hypothesis: stuck_channels
 

@@ -19,7 +19,7 @@ causes:
     when: ended_by == 'lost_hosts'
     category: {any: insufficient_evidence}
     message:
-      - "The run ended early, because another run took over its hosts or the connection to them was lost."
+      - "The run ended early. Either the connection to its hosts was lost, or another run took them over."
     incidents: [lost-hosts]
     hypothesis: repeat_run
 
@@ -31,7 +31,7 @@ causes:
       and not known(window_seconds) and hosts_lost == 'none'
     category: {any: insufficient_evidence}
     message:
-      - "The run ended before the measurement began: {{ interruption }}."
+      - "The run ended before the measurement began ({{ interruption }})."
     incidents: [interrupted-start]
     hypothesis: repeat_run
 
@@ -45,7 +45,7 @@ causes:
       or hosts_lost != 'none' and not known(sim_ever_running))
     category: {any: insufficient_evidence}
     message:
-      - "The run ended early: {{ interruption }}."
+      - "The run ended early ({{ interruption }})."
     incidents: [interrupted-run]
     hypothesis: repeat_run
 
@@ -66,7 +66,9 @@ causes:
     when: sim_ever_running == true and counter_intervals < 1 and window_seconds < 20
     category: {any: insufficient_evidence}
     message:
-      - "The measurement of {{ window_seconds }} is too short: the simulator publishes its counters every 10 s."
+      - >-
+        The measurement lasted {{ window_seconds }}, which is too short. The simulator reports its results only every 10
+        s.
     incidents: [short-window]
     hypothesis: longer_run
 
@@ -104,7 +106,7 @@ causes:
     nodes: [node_start_failed == true or node_panics > 0 or node_absent == true, node_never_up == true]
     category: {any: history_sensitive}
     message:
-      - "The run fails with the existing data, but passes with empty data."
+      - "The run fails with data from earlier runs, but passes without that data."
     incidents: [lostmaj]
     hypothesis: accumulated_data
 
@@ -116,7 +118,7 @@ causes:
     category: {any: baseline_health}
     message:
       - >-
-        {{ nodes }} {{ keeps }} exiting at startup: {{ node_last_words }}. The error concerns
+        {{ nodes }} {{ keeps }} exiting at startup: {{ node_last_words }}. The error is about
         {{ node_last_words_about }}.
     incidents: [refused]
     hypothesis: fix_node_start
@@ -127,7 +129,7 @@ causes:
     when: seen(sim_last_words != 'none')
     category: {any: baseline_health}
     message:
-      - "The simulator keeps exiting at startup: {{ sim_last_words }}. The error concerns {{ sim_last_words_about }}."
+      - "The simulator keeps exiting at startup: {{ sim_last_words }}. The error is about {{ sim_last_words_about }}."
     incidents: [workload-refused]
     hypothesis: fix_simulator_start
 
@@ -167,7 +169,7 @@ causes:
     when: workload_mismatch > 0
     category: {any: baseline_health}
     message:
-      - "The simulator's workload differs from the requested one in {{ workload_mismatch | counted('setting') }}."
+      - "The simulator did not run the requested workload. {{ workload_mismatch | counted('setting') }} did not match."
     incidents: [workload-differs]
     hypothesis: fix_workload
 
@@ -183,7 +185,7 @@ causes:
     message:
       - if: offered_rate < 0.1
         say: >-
-          The simulator was set to a message rate of {{ offered_rate }}, which is too low to analyze.
+          The load is too low to analyze. The message rate of all channels together is only {{ offered_rate }}.
       - {if: not seen(offered_rate < 0.1), say: "The simulator ran for {{ window_seconds }} and sent no message."}
     incidents: [tiny-rate]
     hypothesis: raise_rate

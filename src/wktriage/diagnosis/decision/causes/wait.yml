@@ -52,7 +52,9 @@ causes:
     when: effect_pool_busy >= 0.65 and not seen(append_mean > 0.1)
     category: {failed_sends: send_path, capacity: server_hot_path}
     message:
-      - "Too few workers pass messages to the append stage: they are busy {{ effect_pool_busy }} of the time."
+      - >-
+        The worker pool that passes messages to the append stage is too small. Its workers are busy
+        {{ effect_pool_busy }} of the time.
       - "The append itself takes only {{ append_mean }}."
     incidents: [appenders2, H17]
     hypothesis: append_pool
@@ -248,7 +250,7 @@ causes:
     category: {capacity: server_hot_path}
     message:
       - >-
-        Messages queue up because a channel appends only one batch at a time. On average, each channel has
+        Messages queue up because a channel writes only one batch at a time. On average, each channel has
         {{ sends_in_servers_per_channel | counted('message') }} in progress.
       - "The append itself takes {{ append_mean }} of a send's {{ send_server_latency_mean }}."
     incidents: [hot-channel]
