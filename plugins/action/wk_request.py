@@ -105,7 +105,7 @@ class ActionModule(TriageAction):
     def _build(self, values: dict[str, Any], driver: Driver) -> bool:
         """Build the git ref of a run, if needed; return whether it was built now."""
         code = RequestBuilder(values, work_dir(), benchmark_host=False).code()
-        if code is None or code.is_release or builds.there(code, driver):
+        if code is None or code.is_release or builds.is_built(code, driver):
             return False
         # A build takes minutes, so the rest of the request is checked first.
         drivers.check_request(

@@ -159,7 +159,7 @@ def test_a_renamed_counter_fails_no_healthy_run_and_is_named_everywhere(tmp_path
     summary = (out / "summary.md").read_text().replace("\\", "")
     for text in (printed, summary, (out / "report.html").read_text()):
         assert DELIVERED in text
-        assert templates.say("Gap", gap=checks.Gap("deliveries", checks.Lack(""))) in text
+        assert templates.say("Gap", gap=checks.Gap("deliveries", checks.GapReason(""))) in text
 
 
 def test_a_cause_that_renamed_metrics_hide_leaves_no_other_likely(tmp_path: Path) -> None:

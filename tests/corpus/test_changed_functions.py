@@ -82,7 +82,7 @@ def test_a_function_explains_no_more_than_the_signal_changed(tmp_path: Path) -> 
     assert all("mapper.go:48" in row.functions[0] for row in rows)
     for row in (row for row in rows if row.signal in (LATENCY, "cost_cpu")):
         assert row.functions[0].endswith(show(0.1 * base.values[row.signal], "s"))
-    assert "mapper.go:48" in changes.lead(pairs, tmp_path)[0]
+    assert "mapper.go:48" in changes.interim_results(pairs, tmp_path)[0]
 
 
 @pytest.mark.parametrize(("created", "compared"), [(3, True), (100, False)])

@@ -177,7 +177,7 @@ class TestAsked:
         inputs = one.inputs()
         assert codes.built(inputs) == one.commit
         assert codes.built({**inputs, "git_revision": "f" * 40}) is None
-        turned = codes.turned(inputs, code_of(repository, "new").commit)
+        turned = codes.inputs_for_commit(inputs, code_of(repository, "new").commit)
         assert turned == code_of(repository, "new").inputs()
 
     def test_a_v2_ref_is_refused_before_it_is_built(self, repository: Path) -> None:

@@ -38,11 +38,11 @@ def verify_citation(bundle: Bundle, citation: Citation) -> str | None:
             value = resolve(json_files.parse(source), citation.pointer)
         except (KeyError, IndexError, ValueError, TypeError):
             return f"{where}: nothing at {citation.pointer}"
-        value = bundle.shown(value) if isinstance(value, str) else value
+        value = bundle.redact(value) if isinstance(value, str) else value
         if not _same(value, citation.value):
             return f"{where}: {citation.pointer} is {value!r}, not {citation.value!r}"
     parts = citation.excerpt.split(OMISSION)
-    if text is not None and any(part not in bundle.shown(text) for part in parts):
+    if text is not None and any(part not in bundle.redact(text) for part in parts):
         return f"{where}: the excerpt is not in that line"
     return None
 
@@ -88,7 +88,7 @@ def _check_series(bundle: Bundle, citation: Citation) -> str | None:
 def _shown_lines(bundle: Bundle, data: bytes, begin: bytes) -> bytes:
     """Return the lines that start with ``begin``, redacted like citations."""
     lines = (line for line in data.splitlines() if line.startswith(begin))
-    return b"\n".join(bundle.shown(line.decode("utf-8", "replace")).encode() for line in lines)
+    return b"\n".join(bundle.redact(line.decode("utf-8", "replace")).encode() for line in lines)
 
 
 def _same(actual: Any, claimed: Any) -> bool:

@@ -223,7 +223,7 @@ class _Recording:
         self.parsed: dict[object, Any] = {}
         self.bundle.once("metrics", lambda: _Scrapes(self.bundle, self.parsed))
         self.whole = Answer.from_bundle(self.bundle)
-        self.redacted = cache(self.bundle.shown)
+        self.redacted = cache(self.bundle.redact)
 
     def answer(self, trial: Trial, source: random.Random) -> Answer | None:
         """Return the answer for a variant; None if the recording has nothing to damage."""
@@ -263,7 +263,7 @@ class _Recording:
 
     def _variant(self, trial: Trial, nodes: Sequence[str], changed: Sequence[str]) -> Bundle:
         whole, bundle = self.bundle, Bundle.open(self.bundle.root)
-        bundle.shown = self.redacted  # type: ignore[method-assign]
+        bundle.redact = self.redacted  # type: ignore[method-assign]
         if trial.target == layout.MANIFEST:
             return bundle
         # As if the manifest had been written after the damage.

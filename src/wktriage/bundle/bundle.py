@@ -279,9 +279,9 @@ class Bundle(EvidenceFiles):
             digest,
             line,
             pointer,
-            None if series is None else self.shown(series),
-            self.shown(value) if isinstance(value, str) else value,
-            self.shown(excerpt)[:EXCERPT_CAP],
+            None if series is None else self.redact(series),
+            self.redact(value) if isinstance(value, str) else value,
+            self.redact(excerpt)[:EXCERPT_CAP],
         )
 
     def metrics_key(self, node: str) -> str:

@@ -41,7 +41,7 @@ def build_of(bundle: Bundle) -> CodeVersion:
 
 def fingerprint_of(bundle: Bundle) -> Mapping[str, Any]:
     """Return the fingerprint of a bundle. Raises UsageError if it is missing or damaged."""
-    document = bundle.shown_json("fingerprint.json")
+    document = bundle.redacted_json("fingerprint.json")
     if document is None or not _has_valid_sections(document):
         raise UsageError(
             f"{bundle.bundle_id} can't be compared or repeated, because it has no usable "

@@ -223,7 +223,7 @@ class EvidenceFiles:
                         number, start = number + 1, end + 1
                 number += block.count(b"\n", start)
 
-    def shown(self, text: str) -> str:
+    def redact(self, text: str) -> str:
         """Redact the secrets in a piece of evidence text, so that the text is safe to display.
 
         wktriage redacts its own bundles when it writes them, but evidence from other sources can
@@ -231,7 +231,7 @@ class EvidenceFiles:
         """
         return redaction.redact_text(text, self._redactor)
 
-    def shown_json(self, rel: str) -> dict[str, Any] | None:
+    def redacted_json(self, rel: str) -> dict[str, Any] | None:
         """Return a JSON object like :meth:`read_json`, with secrets redacted."""
         document = self.read_json(rel)
         return None if document is None else self._redactor.document(document)

@@ -192,7 +192,7 @@ def _grouped(bundle: Bundle) -> list[Message]:
             levels[entry.level] += 1
             # Redact the whole line: only a field's name shows that its value is a secret.
             text, whole = (
-                bundle.shown(t.decode(errors="replace")) for t in (unwrap(line).text, line)
+                bundle.redact(t.decode(errors="replace")) for t in (unwrap(line).text, line)
             )
             shown = log_entries.parse(text.encode(errors="replace"))._replace(level=entry.level)
             messages[key] = Message(

@@ -148,14 +148,14 @@ def scan(
             if name not in table and len(table) >= _TEMPLATE_CAP:
                 name = "other"
             if name not in table:
-                excerpt = excerpt_of(bundle.shown(_text(line)))
+                excerpt = excerpt_of(bundle.redact(_text(line)))
                 table[name] = Template(name, record.level, rel, number, time, excerpt)
             entry = table[name]
             entry.count += 1
             entry.in_window += inside
             if time is not None and inside and time < (entry.first_in_window or math.inf):
                 entry.first_in_window, entry.window_line = time, number
-                entry.window_excerpt = excerpt_of(bundle.shown(_text(line)))
+                entry.window_excerpt = excerpt_of(bundle.redact(_text(line)))
                 if rel != entry.file:
                     entry.file, entry.line, entry.excerpt = rel, number, entry.window_excerpt
     return logs

@@ -83,7 +83,7 @@ def _traced(bundle: Bundle) -> Traced:
     return Traced(
         files,
         unread,
-        {name: path_costs.added_up(each) for name, each in enough.items()},
+        {name: path_costs.aggregate(each) for name, each in enough.items()},
         rate,
         one_clock=all(one.shares_clock(other) for one, other in pairs),
         simultaneous=all(one.overlaps(other) for one, other in pairs if one.shares_clock(other)),

@@ -33,7 +33,7 @@ def texts(bundle: Bundle) -> Iterator[str]:
             # A bundle without a manifest may not be redacted.
             text = "" if failed else bundle.read_text(file, prom.SCRAPE_CAP) or ""
             yield "".join(
-                _timestamped_lines(text if bundle.manifest else bundle.shown(text), node, time)
+                _timestamped_lines(text if bundle.manifest else bundle.redact(text), node, time)
             )
     for file in _ROWS:
         kind = file.removesuffix(".jsonl")

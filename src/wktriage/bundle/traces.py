@@ -71,7 +71,7 @@ def _crashes(bundle: Bundle, node: str) -> Iterator[Crash]:
         for origin, heading, line, frames, other in found:
             if bundle.budget.out_of_time(file):
                 return
-            message, kind = bundle.shown(heading.decode("utf-8", "replace")), str(origin)
+            message, kind = bundle.redact(heading.decode("utf-8", "replace")), str(origin)
             if origin == "log" and not message.startswith("panic recovered: "):
                 entry = log_entries.parse(message.encode(errors="replace"))
                 message = entry.words.partition("\n")[0]

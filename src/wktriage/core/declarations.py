@@ -10,6 +10,7 @@ To read and convert a file in one step, use ``yaml_files.load_typed``.
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -151,7 +152,7 @@ def schema(kind: type[Any], title: str) -> dict[str, Any]:
         if closed and "properties" in component:
             component.setdefault("additionalProperties", False)
         if "description" in component:
-            component["description"] = " ".join(component["description"].split())
+            component["description"] = inspect.cleandoc(component["description"])
     head = {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": title}
     return {**head, **generated, "$defs": components}
 

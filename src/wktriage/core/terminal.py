@@ -20,7 +20,7 @@ _INVISIBLE = re.compile(
 _OUTSIDE_ASCII = re.compile("[\x80-\U0010ffff]")
 
 
-def drives(character: str) -> bool:
+def is_unsafe(character: str) -> bool:
     """Return whether a character is a terminal control character or an invisible character."""
     unsafe = character != " " and unicodedata.category(character) in _UNSAFE_CATEGORIES
     return unsafe or _INVISIBLE.match(character) is not None
@@ -29,13 +29,13 @@ def drives(character: str) -> bool:
 def visible(text: str) -> str:
     """Escape the control characters and invisible characters in a text, except newline and tab."""
     return _ODD.sub(
-        lambda m: ascii(m[0])[1:-1] if drives(m[0]) else m[0], text.replace("\r\n", "\n")
+        lambda m: ascii(m[0])[1:-1] if is_unsafe(m[0]) else m[0], text.replace("\r\n", "\n")
     )
 
 
 def blanked(text: str) -> str:
     """Replace each control character or invisible character in a text with a space."""
-    return re.sub(r"[^ -~]", lambda m: " " if drives(m[0]) else m[0], text)
+    return re.sub(r"[^ -~]", lambda m: " " if is_unsafe(m[0]) else m[0], text)
 
 
 def json_visible(text: str) -> str:
@@ -44,5 +44,6 @@ def json_visible(text: str) -> str:
     The result is safe to print, and it parses to the same value as the input.
     """
     return _OUTSIDE_ASCII.sub(
-        lambda m: json.dumps(m[0])[1:-1] if drives(m[0]) else m[0], text.replace("\x7f", r"\u007f")
+        lambda m: json.dumps(m[0])[1:-1] if is_unsafe(m[0]) else m[0],
+        text.replace("\x7f", r"\u007f"),
     )

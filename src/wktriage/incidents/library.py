@@ -309,7 +309,7 @@ def recording_for(project: Path, original: Bundle, inputs: Mapping[str, Any]) ->
     names = (*_STACK_INPUTS, "scenario", "mode", "node_env", "workload", "connect_rate")
 
     def has_inputs(bundle: Bundle) -> bool:
-        theirs = (bundle.shown_json("fingerprint.json") or {}).get("inputs")
+        theirs = (bundle.redacted_json("fingerprint.json") or {}).get("inputs")
         return isinstance(theirs, dict) and all(theirs.get(n) == inputs.get(n) for n in names)
 
     remedy = "Use a real cluster (-i inventory/compose)"

@@ -282,7 +282,7 @@ class PathCosts(msgspec.Struct, frozen=True):
         return next((frames for known, frames in self.stacks if known == place), ())
 
 
-def added_up(paths: Sequence[MessagePath]) -> PathCosts:
+def aggregate(paths: Sequence[MessagePath]) -> PathCosts:
     """Combine the critical paths of individual messages into a latency breakdown.
 
     ``paths`` must be in chronological order and contain more than ``LEAST_SLOWEST`` entries.

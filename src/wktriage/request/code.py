@@ -229,7 +229,7 @@ def build_of(inputs: Mapping[str, Any]) -> str | None:
     return f"{match['commit']}-{match['command']}" if match else None
 
 
-def turned(inputs: Mapping[str, Any], commit: str) -> dict[str, str]:
+def inputs_for_commit(inputs: Mapping[str, Any], commit: str) -> dict[str, str]:
     """Return the image name, revision and diff hash that a run would have with another commit.
 
     ``inputs`` comes from the fingerprint of the original run. The new commit is assumed to be built

@@ -405,7 +405,7 @@ class Watch:
             self._waiting |= {subject: troubles[subject] for subject in new}
         # A new problem waits for the bundle that is being written.
         if self._waiting and not (self._writer is not None and self._writer.is_alive()):
-            text, worst = ". ".join(self._waiting.values()), max(self._waiting, key=serious)
+            text, worst = ". ".join(self._waiting.values()), max(self._waiting, key=severity)
             self._news.append(f"{text}. {self._begin_bundle(worst, text)}")
             self._waiting.clear()
         return [self._news.popleft() for _ in range(len(self._news))]
@@ -415,7 +415,7 @@ class Watch:
         now = time.monotonic()
         written = sum(now - then < HOUR for then in self._written)
         # Latency alerts may use only half of the hourly limit. The rest is reserved for failures.
-        if written >= (self._an_hour if serious(subject) else max(1, self._an_hour // 2)):
+        if written >= (self._an_hour if severity(subject) else max(1, self._an_hour // 2)):
             return (
                 f"No bundle is written because the hourly limit is reached ({written} in the "
                 "last hour)."
@@ -592,7 +592,7 @@ class Watch:
             self._news.append(f"The bundle could not be written: {exc}")
 
 
-def serious(subject: str) -> int:
+def severity(subject: str) -> int:
     """Return the severity of a problem.
 
     A node failure has severity 2, failed sends or deliveries have 1, and high latency has 0.
@@ -634,8 +634,8 @@ def is_new(subject: str, lately: Collection[str]) -> bool:
     counts as new. Failed or slow messages can be a consequence of an earlier problem, so they count
     only if they are more severe than every problem in ``lately``.
     """
-    worst = max(map(serious, lately), default=-1)
-    return subject not in lately and (serious(subject) == 2 or serious(subject) > worst)
+    worst = max(map(severity, lately), default=-1)
+    return subject not in lately and (severity(subject) == 2 or severity(subject) > worst)
 
 
 def _signals(steps: Collection[Step]) -> dict[str, float]:

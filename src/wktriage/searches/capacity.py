@@ -166,7 +166,7 @@ def _bottleneck(
             packages[consumer.frame.file.rpartition("/")[0]] += round(consumer.value)
         total = sum(cpu.totals.values())
         parts = join(
-            f"{show(used / total, 'share')} in {clean(bundle.shown(name), 60)}"
+            f"{show(used / total, 'share')} in {clean(bundle.redact(name), 60)}"
             for name, used in packages.most_common(3)
         )
         where = f": {parts}" if packages else ""

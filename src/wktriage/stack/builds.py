@@ -48,7 +48,7 @@ class BuildError(UsageError):
         self.output = output
 
 
-def there(code: Code, driver: Driver) -> bool:
+def is_built(code: Code, driver: Driver) -> bool:
     """Return whether a cached build of ``code`` exists and the driver can run it."""
     return Path(code.directory).is_dir() and driver.unbuilt(code) is None
 
@@ -79,7 +79,7 @@ def build(
         BuildError: The command failed, timed out, or did not produce the required image or files.
     """
     final = Path(code.directory)
-    if there(code, driver):
+    if is_built(code, driver):
         return private_files.read(final / OUTPUT, KEPT_BYTES) or b""
     say(f"building {code.name}")
     private_files.directory(final.parent)

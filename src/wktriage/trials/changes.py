@@ -79,7 +79,7 @@ def record_waits(case: Case, series: str, runs_dir: Path) -> None:
             case.amend(trial, runs=tuple(runs))
 
 
-def lead(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
+def interim_results(pairs: Pairs, runs_dir: Path) -> tuple[str, ...]:
     """Return progress messages that name the functions whose cost appears to have changed.
 
     The messages are marked as unconfirmed, because the comparison is still running. Raises

@@ -84,7 +84,7 @@ def applied(inputs: Mapping[str, Any], variable: Variable) -> dict[str, Any]:
     """Return a copy of a run's inputs in which the variable is set to its new value."""
     changed: dict[str, Any] = copy.deepcopy(dict(inputs))
     if variable.kind == "code":
-        return changed | codes.turned(changed, str(variable.after))
+        return changed | codes.inputs_for_commit(changed, str(variable.after))
     *parents, name = variable.fingerprint_input.split(".")
     section = changed
     for parent in parents:

@@ -152,7 +152,7 @@ def test_the_lead_is_shown_once_after_the_first_pair(lab: Lab) -> None:
         output.append("the lead" in result.get("say", ()))
         return result
 
-    lab.monkeypatch.setattr(changes, "lead", lambda *_: ("the lead",))
+    lab.monkeypatch.setattr(changes, "interim_results", lambda *_: ("the lead",))
     lab.monkeypatch.setattr(search_steps, "take", recording)
     regress(lab, known=False)
     assert output == [False, True] + [False] * (len(output) - 2)

@@ -58,7 +58,7 @@ def test_a_table_of_words_is_complete(table: str, words: object) -> None:
 
 def test_every_reason_for_a_gap_has_a_template_and_every_template_a_reason() -> None:
     sources = (file.read_text() for file in Path(detectors.__file__).parents[1].rglob("*.py"))
-    codes = {code for source in sources for code in re.findall(r'Lack\("(\w+)"', source)}
+    codes = {code for source in sources for code in re.findall(r'GapReason\("(\w+)"', source)}
     worded = read_mapping(Path(templates.__file__).with_name("gaps.yml"))
     assert codes == set(worded) - {"Gap", "words"}
 

@@ -14,7 +14,7 @@ from wktriage.diagnosis.findings.traced import TracedPair
 from wktriage.profiles.critical_path import MessagePath, Piece, PieceKind
 from wktriage.profiles.path_costs import (
     PathCosts,
-    added_up,
+    aggregate,
     changed,
     grown,
     is_slower,
@@ -39,7 +39,7 @@ def costs(waits_of: Callable[[int], Waits], hosts: int = 1) -> PathCosts:
             frames = (frame(function, "a.go", 1),)
             pieces.append(Piece(start, time, kind, "node", frames, at_link=function == "link"))
         paths.append(MessagePath(pieces, [p for p in pieces if p.kind in ("timer", "disk")], clock))
-    return added_up(paths)
+    return aggregate(paths)
 
 
 CASES: dict[str, tuple[Callable[[int], Waits], set[str]]] = {
@@ -148,7 +148,7 @@ def requests(caller: str, count_of: Callable[[int], int]) -> PathCosts:
             start = (10 * number + line) * 10**6
             steps.append(Piece(start, start + 10**6, "queue", "node", frames, task=(1, number)))
         paths.append(MessagePath([step._replace(kind="network") for step in steps], steps))
-    return added_up(paths)
+    return aggregate(paths)
 
 
 @pytest.mark.parametrize(

@@ -56,11 +56,11 @@ ERROR_LAG_SECONDS = 20.0
 the receive timeout, and 10 s until the next update."""
 
 _NOT_SERVED = re.compile(r"HTTP 40[134]\b")
-_OfNode = Callable[[str], "Lack | None"]
+_OfNode = Callable[[str], "GapReason | None"]
 _DOWN_SIGNALS = ("node_unreachable", "node_never_up", "node_host_silent", "node_restarted")
 
 
-class Lack(NamedTuple):
+class GapReason(NamedTuple):
     """The reason why a check could not pass, such as a missing file or too few samples.
 
     Attributes:
@@ -88,7 +88,7 @@ class Gap:
     """
 
     check: Check
-    why: Lack
+    why: GapReason
     nodes: tuple[str, ...] = ()
     due: bool = False
     may_hide: bool = False
@@ -109,7 +109,7 @@ def gaps(bundle: Bundle, signal_set: SignalSet, success: Mapping[str, Any]) -> l
     # A check is usually skipped for lack of evidence that another gap already names.
     if not any(gap.due for gap in found):
         skipped = requirements.required(bundle) - results.keys()
-        found += [Gap(check, Lack("skipped"), due=True) for check in sorted(skipped)]
+        found += [Gap(check, GapReason("skipped"), due=True) for check in sorted(skipped)]
     return sorted(found, key=lambda gap: not gap.due)
 
 
@@ -117,7 +117,7 @@ def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, 
     """Return the gaps of each check that ran. A check has passed if its list is empty."""
     bundle, results = evidence.bundle, dict[Check, list[Gap]]()
 
-    def of_run(check: Check, why: Lack | None, *, may_hide: bool = False) -> None:
+    def of_run(check: Check, why: GapReason | None, *, may_hide: bool = False) -> None:
         results.setdefault(check, []).extend([Gap(check, why, may_hide=may_hide)] if why else [])
 
     def of_nodes(check: Check, lacks: _OfNode, *, may_hide: bool = True) -> None:
@@ -134,7 +134,7 @@ def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, 
     of_run("client", _unverified(bundle, evidence.signal_set))
     if requirements.kind_of(bundle) == "fault":
         unknown = symptom.unknown_client_signals(evidence.signal_set, success)
-        of_run("client", Lack("criteria_unknown", unknown) if unknown else None)
+        of_run("client", GapReason("criteria_unknown", unknown) if unknown else None)
         of_run("run", evidence.record(), may_hide=True)
         of_run("run", evidence.incomplete_run())
         of_run("run", _unsettled(bundle))
@@ -147,8 +147,8 @@ def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, 
     of_run("run", evidence.record(), may_hide=True)
     of_run("sends", evidence.clients(), may_hide=True)
     if bundle.only_clients:
-        of_run("deliveries", Lack("only_clients"), may_hide=True)
-        of_run("connections", Lack("only_clients"), may_hide=True)
+        of_run("deliveries", GapReason("only_clients"), may_hide=True)
+        of_run("connections", GapReason("only_clients"), may_hide=True)
         return results
     of_nodes("sends", partial(evidence.unread, SENDS))
     of_nodes("deliveries", partial(evidence.unread, DELIVERIES))
@@ -157,10 +157,10 @@ def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, 
     if periods := evidence.intervals():
         of_nodes("counters", partial(_contradiction, periods))
         if counts := consistency.unconfirmed_sends(periods, evidence.signal_set):
-            of_run("counters", Lack("sends_unconfirmed", (), *counts))
+            of_run("counters", GapReason("sends_unconfirmed", (), *counts))
     if not results["deliveries"]:
         of_run("deliveries", evidence.measured_deliveries())
-    trends: Sequence[tuple[Check, Lack | None, _OfNode]] = (
+    trends: Sequence[tuple[Check, GapReason | None, _OfNode]] = (
         ("goroutine_leaks", evidence.why_no_goroutine_trend(), evidence.goroutine_trend),
         ("heap_leaks", evidence.why_no_heap_trend(), evidence.heap_trend),
     )
@@ -179,57 +179,61 @@ def _run_checks(evidence: _Evidence, success: Mapping[str, Any]) -> dict[Check, 
     return results
 
 
-def _unverified(bundle: Bundle, signal_set: SignalSet) -> Lack | None:
+def _unverified(bundle: Bundle, signal_set: SignalSet) -> GapReason | None:
     """Return why the verifying client's history does not allow all of its checks."""
     if not client_history.was_requested(bundle):
         return None
     if isinstance(result := verify(bundle), str):
-        return Lack("history_unusable", detail=result)
+        return GapReason("history_unusable", detail=result)
     channels = result.history.channels
     if unread := result.unread(bundle.nodes):
         name, node = unread[0]
         errors = (read.error for read in reversed(channels[name].reads) if read.node == node)
-        return Lack("history_unread", [node], len(unread), detail=next(errors, None) or "")
+        return GapReason("history_unread", [node], len(unread), detail=next(errors, None) or "")
     if result.unverified:
-        return Lack("messages_unverified", have=len(result.unverified))
+        return GapReason("messages_unverified", have=len(result.unverified))
     if not channels or not all(any(m.expected for m in c.messages) for c in channels.values()):
-        return Lack("no_expected_delivery")
+        return GapReason("no_expected_delivery")
     if result.plan.membership_changes and not result.exercised_membership_change:
-        return Lack("no_membership_change")
+        return GapReason("no_membership_change")
     if signal_set.value("fault_took_effect") and signal_set.value(OVER_LIMIT) is None:
-        return Lack("recovery_unfinished")
+        return GapReason("recovery_unfinished")
     return _unserved(result, bundle.nodes, signal_set)
 
 
-def _unserved(result: Verification, nodes: Sequence[str], signal_set: SignalSet) -> Lack | None:
+def _unserved(
+    result: Verification, nodes: Sequence[str], signal_set: SignalSet
+) -> GapReason | None:
     """Return a failure that the checkers cannot see, because users retry and change nodes."""
     if failed := result.failed_logins(nodes):
-        return Lack("login_failed", sorted(failed), detail=failed[min(failed)])
+        return GapReason("login_failed", sorted(failed), detail=failed[min(failed)])
     running = sorted(result.running(nodes))
     if down := [node for node in running if signal_set.value("node_unreachable_at_end", node)]:
-        return Lack("down_at_end", down)
+        return GapReason("down_at_end", down)
     if not any(map(signal_set.value, ANOMALIES)) and (overdue := result.overdue):
-        return Lack("messages_overdue", have=len(overdue), want=STABLE_SECONDS)
+        return GapReason("messages_overdue", have=len(overdue), want=STABLE_SECONDS)
     return None
 
 
-def _unsettled(bundle: Bundle) -> Lack | None:
-    """Return a lack if slot leaders could still move after the fault, and cause another outage."""
+def _unsettled(bundle: Bundle) -> GapReason | None:
+    """Return a reason if slot leaders could still move after the fault, and cause another outage."""
     observed = (bundle.read_json("fingerprint.json") or {}).get("observed")
     why = observed.get("unsettled_after_fault") if isinstance(observed, dict) else None
-    return Lack("leaders_unsettled", detail=str(why)) if why else None
+    return GapReason("leaders_unsettled", detail=str(why)) if why else None
 
 
-def _unsteady(bundle: Bundle, signal_set: SignalSet, success: Mapping[str, Any]) -> Lack | None:
-    """Return a lack if the cluster was already slow or failing before the fault."""
+def _unsteady(
+    bundle: Bundle, signal_set: SignalSet, success: Mapping[str, Any]
+) -> GapReason | None:
+    """Return a reason if the cluster was already slow or failing before the fault."""
     if isinstance(result := verify(bundle), str):
         return None
     found = before_fault.problems(bundle, result, success, signal_set.number("offered_rate"))
-    return Lack("unsteady", found) if found else None
+    return GapReason("unsteady", found) if found else None
 
 
-def _failing_load(bundle: Bundle) -> Lack | None:
-    """Return a lack if the simulator still counted errors at the end of a run with a fault.
+def _failing_load(bundle: Bundle) -> GapReason | None:
+    """Return a reason if the simulator still counted errors at the end of a run with a fault.
 
     The simulator does not reconnect, so its errors only count against the servers after a pause,
     which leaves the connections open.
@@ -238,7 +242,7 @@ def _failing_load(bundle: Bundle) -> Lack | None:
         return None
     answered = [sample for sample in status.samples(bundle) if sample.state]
     if not answered:
-        return Lack("damaged", ["status.jsonl"])
+        return GapReason("damaged", ["status.jsonl"])
     samples = (sample for sample in answered if sample.time <= result.history.end)
     updates = [(old, new) for old, new in pairwise(samples) if old.total != new.total]
     if not updates:
@@ -248,18 +252,18 @@ def _failing_load(bundle: Bundle) -> Lack | None:
         return None
     after_recovery = new.time > result.recovery.disrupted_until + ERROR_LAG_SECONDS
     is_stuck = after_recovery and result.plan.fault == "pause"
-    return Lack("load_stuck") if is_stuck else Lack("load_failing")
+    return GapReason("load_stuck") if is_stuck else GapReason("load_failing")
 
 
-def _unusable(run: gate.GateRun) -> list[Lack]:
+def _unusable(run: gate.GateRun) -> list[GapReason]:
     """Return what is wrong with the files of WuKongIM's gate, with one entry for each reason."""
     lacks = {
-        "missing": Lack("gate_missing"),
-        "damaged": Lack("gate_damaged"),
-        "newer": Lack("gate_newer"),
+        "missing": GapReason("gate_missing"),
+        "damaged": GapReason("gate_damaged"),
+        "newer": GapReason("gate_newer"),
     }
     if not run.file_problems and (files := run.contradicting_files()):
-        return [Lack("gate_contradicts", files)]
+        return [GapReason("gate_contradicts", files)]
     return [
         lacks[problem]._replace(
             names=[file for file in run.file_problems if run.file_problems[file] == problem]
@@ -268,12 +272,12 @@ def _unusable(run: gate.GateRun) -> list[Lack]:
     ]
 
 
-def _contradiction(periods: Sequence[consistency.Interval], node: str) -> Lack | None:
+def _contradiction(periods: Sequence[consistency.Interval], node: str) -> GapReason | None:
     periods = [period for period in periods if period.is_ordered(node)]
     if decreased := {family for period in periods for family in period.decreased(node)}:
-        return Lack("counter_decreased", sorted(decreased))
+        return GapReason("counter_decreased", sorted(decreased))
     frozen = {family for period in periods for family in period.frozen(node)}
-    return Lack("counter_frozen", sorted(frozen)) if frozen else None
+    return GapReason("counter_frozen", sorted(frozen)) if frozen else None
 
 
 def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
@@ -289,7 +293,7 @@ def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
 class _Evidence:
     """Checks each kind of a bundle's evidence for completeness.
 
-    A check returns a ``Lack`` that describes what is missing, or None if the evidence is complete.
+    A check returns a ``GapReason`` that describes what is missing, or None if the evidence is complete.
     """
 
     bundle: Bundle
@@ -299,21 +303,21 @@ class _Evidence:
     def was_down(self, node: str) -> bool:
         return any(self.signal_set.value(signal, node) for signal in _DOWN_SIGNALS)
 
-    def load_generator_failure(self) -> Lack | None:
+    def load_generator_failure(self) -> GapReason | None:
         if (run := gate.read(self.bundle)) and run.failure:
-            return Lack("gate_failed", detail=run.failure)
+            return GapReason("gate_failed", detail=run.failure)
         failed = (self.bundle.read_json("load.json") or {}).get("failed") is True
-        return Lack("wkbench_failed") if failed else None
+        return GapReason("wkbench_failed") if failed else None
 
-    def incomplete_run(self) -> Lack | None:
+    def incomplete_run(self) -> GapReason | None:
         """Return the reason why a fault injection run is invalid, or None if it is valid.
 
         Runs without an injected fault are validated by ``causes/run.yml`` instead.
         """
         value = self.signal_set.value
         if value("collector_window_valid") is False or value("hosts_lost") not in (None, "none"):
-            return Lack("run_incomplete")
-        return Lack("other_workload") if value("workload_mismatch") else None
+            return GapReason("run_incomplete")
+        return GapReason("other_workload") if value("workload_mismatch") else None
 
     def intervals(self) -> list[consistency.Interval]:
         """Return the periods between metric scrapes, or an empty list if scrapes are missing."""
@@ -321,43 +325,43 @@ class _Evidence:
         resampled = requirements.kind_of(self.bundle) in ("replay", "prometheus")
         return consistency.intervals(self.scrapes, cuts, resampled=resampled) if cuts else []
 
-    def measured_deliveries(self) -> Lack | None:
-        """Return a ``Lack`` if the deliveries could not be counted or timed, and None otherwise."""
+    def measured_deliveries(self) -> GapReason | None:
+        """Return a reason if the deliveries could not be counted or timed, and None otherwise."""
         account, run = read_deliveries(self.bundle).account, gate.read(self.bundle)
         if account and account.miscounts:
             return None
         # The gate's clients verify deliveries themselves, and their retries distort our counts.
         if account is None and not (run and run.retried):
-            return Lack("no_account")
+            return GapReason("no_account")
         measured = ("delivery_delay", "deliveries_unacknowledged_ratio")
-        return Lack("no_deliveries") if None in map(self.signal_set.value, measured) else None
+        return GapReason("no_deliveries") if None in map(self.signal_set.value, measured) else None
 
-    def delivery_steps(self) -> Lack | None:
+    def delivery_steps(self) -> GapReason | None:
         account = read_deliveries(self.bundle).account
         if account is None or not account.unchecked:
             return None
         if account.balance.traffic is None:
-            return Lack("load_unknown", account.unchecked)
+            return GapReason("load_unknown", account.unchecked)
         if not account.balance.all_online:
-            return Lack("users_offline", account.unchecked)
+            return GapReason("users_offline", account.unchecked)
         if account.unchecked == ["recipients"]:
-            return Lack("mix_unknown", account.unchecked)
-        return Lack("counts_too_coarse", account.unchecked)
+            return GapReason("mix_unknown", account.unchecked)
+        return GapReason("counts_too_coarse", account.unchecked)
 
-    def record(self) -> Lack | None:
+    def record(self) -> GapReason | None:
         bundle = self.bundle
         if requirements.kind_of(bundle) == "script":
             return None
         references = [file for file in bundle.files if file.startswith("references/")]
         if len(references) < bundle.collected.get("references", 0):
-            return Lack("reference_missing")
+            return GapReason("reference_missing")
         files = (*requirements.RECORD, *(f for f in references if f.endswith(".json")))
         return _damaged(
             [file for file in files if bundle.read_json(file) is None] or bundle.altered
         )
 
-    def clients(self) -> Lack | None:
-        """Return a ``Lack`` if the load generator's status file is damaged or ends too early.
+    def clients(self) -> GapReason | None:
+        """Return a reason if the load generator's status file is damaged or ends too early.
 
         If the run has no status file, the log of the health probes is checked instead.
         """
@@ -368,16 +372,16 @@ class _Evidence:
         last = max((sample.row.time or 0.0 for sample in status.samples(bundle)), default=0.0)
         early = bundle.window and last < bundle.window[1] - STATUS_END_SECONDS
         damaged = not last or early or self._last_row(file) is None
-        return Lack("ends_early", [file]) if damaged else None
+        return GapReason("ends_early", [file]) if damaged else None
 
-    def unread(self, needed: Sequence[str], node: str) -> Lack | None:
+    def unread(self, needed: Sequence[str], node: str) -> GapReason | None:
         scrapes = self.scrapes
         if missing := [name for family in needed if (name := scrapes.missing(node).get(family))]:
-            return Lack("not_exported", missing)
+            return GapReason("not_exported", missing)
         read: list[object] = [scrapes.ends(node, family) for family in needed]
         read += (scrapes.histogram(node, f, _HISTOGRAMS[f]) for f in needed if f in _HISTOGRAMS)
         if why := next((why for why in read if isinstance(why, str)), ""):
-            return Lack("unreadable_scrape", detail=why)
+            return GapReason("unreadable_scrape", detail=why)
         # Periodic scrapes can replace the first and last scrape, but miss part of the window.
         if scrapes.after(node) is None:
             return self._lost(scrapes.file(node))
@@ -385,65 +389,67 @@ class _Evidence:
             return self._lost(scrapes.file(node, before=True))
         return None
 
-    def connections(self, node: str) -> Lack | None:
+    def connections(self, node: str) -> GapReason | None:
         return self.unread(CONNECTIONS, node) or self._scrape_series(node)
 
-    def other_metrics(self, node: str) -> Lack | None:
+    def other_metrics(self, node: str) -> GapReason | None:
         if self.scrapes.after(node) is None:
             return None  # The required checks already report the missing scrape.
         elsewhere = (*SENDS, *DELIVERIES, *CONNECTIONS, *families.load().descriptive)
         return self.unread(sorted(set(metrics.FAMILIES).difference(elsewhere)), node)
 
-    def why_no_profiles(self) -> Lack | None:
+    def why_no_profiles(self) -> GapReason | None:
         bundle = self.bundle
         if gate.read(bundle):
             profiled = any(file.startswith("pprof/") for file in bundle.files)
-            return None if profiled else Lack("gate_not_profiled")
+            return None if profiled else GapReason("gate_not_profiled")
         if fingerprint.profiled(self._profiled) == "none":
-            return Lack("not_profiled")
+            return GapReason("not_profiled")
         if bundle.replay_of is not None:
-            return Lack("replayed")
+            return GapReason("replayed")
         errors = (bundle.error(f"pprof/{bundle.metrics_key(n)}-heap.pb.gz") for n in bundle.nodes)
         if all(_NOT_SERVED.match(error or "") for error in errors):
-            return Lack("no_pprof")
+            return GapReason("no_pprof")
         return None
 
-    def why_no_heap_trend(self) -> Lack | None:
+    def why_no_heap_trend(self) -> GapReason | None:
         if why := self.why_no_profiles():
             return why
         # WuKongIM's script does not record this input. Older versions of wktriage recorded a
         # boolean, and did not sample the heap.
         if not isinstance(self._profiled, str) or gate.read(self.bundle):
-            return Lack("heap_not_sampled")
+            return GapReason("heap_not_sampled")
         if self._seconds < MIN_SAMPLED_SECONDS:
-            return Lack("short_window", want=MIN_SAMPLED_SECONDS)
+            return GapReason("short_window", want=MIN_SAMPLED_SECONDS)
         return None
 
-    def why_no_goroutine_trend(self) -> Lack | None:
-        unsampled = None if self._sampled else Lack("goroutines_not_sampled")
+    def why_no_goroutine_trend(self) -> GapReason | None:
+        unsampled = None if self._sampled else GapReason("goroutines_not_sampled")
         return self.why_no_heap_trend() or unsampled
 
-    def new_connections(self, node: str) -> Lack | None:
-        return Lack("new_connections") if leaks.gained_connections(self.scrapes, node) else None
+    def new_connections(self, node: str) -> GapReason | None:
+        return (
+            GapReason("new_connections") if leaks.gained_connections(self.scrapes, node) else None
+        )
 
-    def goroutine_trend(self, node: str) -> Lack | None:
+    def goroutine_trend(self, node: str) -> GapReason | None:
         samples = profiles.read(self.bundle)[node].through_window
         span = leaks.span(samples)
         if len(samples) >= leaks.LEAK_TREND.parts and span >= max(
             leaks.SHORTEST_LEAK_S, self._seconds / 2
         ):
             return _other_program(samples[-1])
-        return Lack("few_goroutine_samples", have=span, want=self._seconds)
+        return GapReason("few_goroutine_samples", have=span, want=self._seconds)
 
-    def heap_trend(self, node: str) -> Lack | None:
+    def heap_trend(self, node: str) -> GapReason | None:
         heaps, expected = profiles.read(self.bundle)[node].heaps, 3 if self._sampled else 1
         if len(heaps) < expected:
-            return Lack("few_heap_profiles", have=len(heaps), want=expected)
+            return GapReason("few_heap_profiles", have=len(heaps), want=expected)
         if (why := _other_program(heaps[-1])) or self._sampled:
             return why
         return self.unread([metrics.HEAP], node) or self._scrape_series(node)
 
-    def cpu_and_dump(self, node: str) -> Lack | None:
+    def cpu_and_dump(self, node: str) -> GapReason | None:
         taken, key = profiles.read(self.bundle)[node], self.bundle.metrics_key(node)
         if taken.cpu is None:
             return self._lost(f"pprof/{key}-cpu.pb.gz")
@@ -453,7 +459,7 @@ class _Evidence:
             return self._lost(f"pprof/{key}-goroutine.txt")
         return None
 
-    def rows(self, files: Sequence[str]) -> Lack | None:
+    def rows(self, files: Sequence[str]) -> GapReason | None:
         bundle, damaged = self.bundle, []
         for file in files:
             if bundle.error(file) or (file == "events.jsonl" and bundle.tail(file) == b""):
@@ -464,22 +470,22 @@ class _Evidence:
                 damaged.append(file)
         return _damaged(damaged)
 
-    def logs(self) -> Lack | None:
+    def logs(self) -> GapReason | None:
         bundle = self.bundle
         files = [file for file in bundle.files if file.startswith("logs/")]
         collected = sum(n for name, n in bundle.collected.items() if name.startswith("logs-"))
         if not files and any(name.startswith("logs-") for name in bundle.collected):
-            return Lack("damaged", ["logs/"])
+            return GapReason("damaged", ["logs/"])
         if len(files) < collected:
-            return Lack("few_logs", have=len(files), want=collected)
+            return GapReason("few_logs", have=len(files), want=collected)
         # A log thread that crashed leaves this row without files. Importers count their logs in it.
         if bundle.collected.get("logs") == 0:
-            return Lack("damaged", ["logs/"])
+            return GapReason("damaged", ["logs/"])
         cut = [file for file in files if file.endswith(".log") and self._is_truncated(file)]
-        return Lack("log_cut", cut) if cut else None
+        return GapReason("log_cut", cut) if cut else None
 
-    def node_log(self, node: str) -> Lack | None:
-        """Return a ``Lack`` if a node's log was not fully collected, and None otherwise.
+    def node_log(self, node: str) -> GapReason | None:
+        """Return a reason if a node's log was not fully collected, and None otherwise.
 
         The console output is required, because panics appear nowhere else. Empty logs count as
         missing, because every node writes log lines when it starts.
@@ -487,7 +493,7 @@ class _Evidence:
         console, app = (self.bundle.tail(f"logs/{kind}/{node}.log") for kind in ("compose", "app"))
         captured = console is not None and (console + (app or b"")).strip()
         if not captured:
-            return Lack("no_log")
+            return GapReason("no_log")
         # A copy that failed halfway lacks the end of the log, which is where a panic would be.
         files = (f"logs/{kind}/{node}.log" for kind in ("compose", "app"))
         cut = [file for file in files if self.bundle.exists(file) and self.bundle.error(file)]
@@ -518,10 +524,10 @@ class _Evidence:
             return False
         return last < sum(window) / 2
 
-    def _scrape_series(self, node: str) -> Lack | None:
+    def _scrape_series(self, node: str) -> GapReason | None:
         last = max((time for time, _ in self.scrapes.series(node)), default=0.0)
         if "metrics-series" in self.bundle.collected and self._ends_early(last):
-            return Lack("no_late_scrape")
+            return GapReason("no_late_scrape")
         return None
 
     def _last_row(self, file: str) -> Mapping[str, Any] | None:
@@ -530,21 +536,21 @@ class _Evidence:
     def _is_truncated(self, file: str) -> bool:
         return (self.bundle.tail(file) or b"\n")[-1:] != b"\n"
 
-    def _lost(self, file: str) -> Lack | None:
+    def _lost(self, file: str) -> GapReason | None:
         error = self.bundle.error(file)
-        return Lack("not_fetched", [file], detail=error) if error else _damaged([file])
+        return GapReason("not_fetched", [file], detail=error) if error else _damaged([file])
 
 
-def _other_program(source: Source) -> Lack | None:
-    """Return a lack if a profile has none of the server's own code, or else None.
+def _other_program(source: Source) -> GapReason | None:
+    """Return a reason if a profile has none of the server's own code, or else None.
 
     Only that code is searched for leaks, so such a profile can't rule one out.
     """
     frames = (frame for stack in source.profile.stacks for frame in stack.frames)
     if any(frame.own and frame.package != "main" for frame in frames):
         return None
-    return Lack("other_program", source.files)
+    return GapReason("other_program", source.files)
 
 
-def _damaged(files: Sequence[str]) -> Lack | None:
-    return Lack("damaged", files) if files else None
+def _damaged(files: Sequence[str]) -> GapReason | None:
+    return GapReason("damaged", files) if files else None

@@ -60,7 +60,7 @@ WAIVED: Mapping[str, Set[InputKind]] = {
     # The simulator does not reconnect, and it reports errors late. The verdict shows a caveat.
     "load_failing": {"fault"},
 }
-"""For each reason (``Lack.code``), the kinds of input for which it waives a required check."""
+"""For each reason (``GapReason.code``), the kinds of input for which it waives a required check."""
 
 RECORD = (
     layout.MANIFEST,

@@ -83,7 +83,7 @@ def _by_failures(evidence: Evidence) -> Iterator[Finding]:
         times = count / (failures or logged)
         # An error that is logged far more often than messages fail comes from something else.
         share = min(1.0, times, MAX_LOGS_PER_FAILURE / times)
-        error = clean(bundle.shown(error), 200)
+        error = clean(bundle.redact(error), 200)
         explains = not _CONSEQUENCE.search(error) and (failures or not bundle.window)
         cited = list(sites[site].values())[:MAX_CITATIONS]
         yield Finding(

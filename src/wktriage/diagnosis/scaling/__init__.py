@@ -24,7 +24,7 @@ from typing import NamedTuple
 
 from wktriage.bundle import counts
 from wktriage.bundle.bundle import Bundle
-from wktriage.diagnosis.decision.checks import Lack
+from wktriage.diagnosis.decision.checks import GapReason
 from wktriage.diagnosis.findings import ranking
 from wktriage.diagnosis.findings.finding import Finding, named
 from wktriage.diagnosis.scaling import window
@@ -60,7 +60,7 @@ class Scaling(NamedTuple):
     groups: list[list[Finding]]
     as_expected: list[Finding]
     counted: bool
-    unknown: list[Lack]
+    unknown: list[GapReason]
 
 
 def shortfall(bundle: Bundle) -> str | None:
@@ -116,7 +116,9 @@ def fit(runs: Runs) -> Scaling:
         with_jumps = _fit(dataclasses.replace(runs, jumps=True)).groups
         if new := [group[0] for group in with_jumps if _names(group[0])[0] not in known]:
             names = [named(each.frame) or _names(each)[0] for each in new]
-            found.unknown.append(Lack("jump", names, runs.sizes[-1], detail=runs.dimension.items))
+            found.unknown.append(
+                GapReason("jump", names, runs.sizes[-1], detail=runs.dimension.items)
+            )
     return found
 
 
@@ -132,16 +134,16 @@ def _fit(runs: Runs) -> Scaling:
     statements = Statements(runs, nodes) if len(nodes) == len(read) else None
     found = list(statements.findings()) if statements else []
     reasons = [each for each in read if isinstance(each, str)]
-    unknown = [Lack("not_counted", want=window.LEAST_SHARE, detail=why) for why in reasons[:1]]
+    unknown = [GapReason("not_counted", want=window.LEAST_SHARE, detail=why) for why in reasons[:1]]
     functions = [sum(len(node.rows) for node in run) for run in nodes]
     if statements and min(functions) < MIN_FUNCTIONS_SHARE * max(functions):
-        unknown.append(Lack("counts_incomplete", have=min(functions), want=max(functions)))
+        unknown.append(GapReason("counts_incomplete", have=min(functions), want=max(functions)))
     if statements and statements.may_miss_idle_work:
-        unknown.append(Lack("idle_work_missed"))
+        unknown.append(GapReason("idle_work_missed"))
     for kind in window.UNITS:
         costs = window.findings(kind, runs, statements)
         found += costs or ()
         if costs is None:
-            unknown.append(Lack("not_measured", detail=kind))
+            unknown.append(GapReason("not_measured", detail=kind))
     expected = statements.as_expected(EXPECTED_COSTS_SHOWN) if statements else []
     return Scaling(ranking.merged(ranking.ranked(found)), expected, bool(statements), unknown)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from wktriage.bundle.readers.jsonl import number
 from wktriage.bundle.readers.status import Sample
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, pointed, ratio
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_run, pointed, ratio
 from wktriage.diagnosis.text import clean, join
 
 FILE = "load.json"
@@ -17,7 +17,7 @@ def reports_at_end(sample: Sample) -> bool:
     return "measuring" in sample.row.data["status"]
 
 
-def measured(ctx: Context, pointer: str) -> Seen:
+def measured(ctx: Context, pointer: str) -> CitedValue:
     """Read a number from the load generator's results in load.json.
 
     ``pointer`` is a path below the "run" key, such as "sendack/mean". A missing or negative number
@@ -25,10 +25,10 @@ def measured(ctx: Context, pointer: str) -> Seen:
     """
     value, cites = ctx.document(FILE, f"/run/{pointer}")
     amount = number(value)
-    return Seen(amount if amount is not None and amount >= 0 else None, cites)
+    return CitedValue(amount if amount is not None and amount >= 0 else None, cites)
 
 
-def totals(ctx: Context) -> dict[str, Seen]:
+def totals(ctx: Context) -> dict[str, CitedValue]:
     """Compute the message rates and error counts from the totals in load.json.
 
     This is a fallback for runs without status samples. The result is empty if the run has status
@@ -42,15 +42,17 @@ def totals(ctx: Context) -> dict[str, Seen]:
     due, cites = tried + (number(unsent.value) or 0.0), [*sent.cites, *unsent.cites]
     found = {
         "messages_sent": sent,
-        "sent_rate": Seen(ratio(count, number(seconds.value)), sent.cites),
-        "attempted_rate": Seen(ratio(tried, number(seconds.value)), sent.cites),
-        "achieved_rate_ratio": Seen(ratio(count, due), cites),
-        "attempted_rate_ratio": Seen(ratio(tried, due), cites),
+        "sent_rate": CitedValue(ratio(count, number(seconds.value)), sent.cites),
+        "attempted_rate": CitedValue(ratio(tried, number(seconds.value)), sent.cites),
+        "achieved_rate_ratio": CitedValue(ratio(count, due), cites),
+        "attempted_rate_ratio": CitedValue(ratio(tried, due), cites),
     }
     for kind in ("send", "recv"):
         errors = found[f"{kind}_errors"] = measured(ctx, f"{kind}_errors")
         amount = number(errors.value)
-        found[f"{kind}_error_ratio"] = Seen(ratio(amount, count + (amount or 0.0)), errors.cites)
+        found[f"{kind}_error_ratio"] = CitedValue(
+            ratio(amount, count + (amount or 0.0)), errors.cites
+        )
     return found
 
 
@@ -69,26 +71,30 @@ def _unsent(ctx: Context) -> Found:
     if unsent.value is None or sent.value is None:
         return NOT_MEASURED
     share = ratio(float(unsent.value), float(unsent.value) + float(sent.value))
-    return Seen(share, [*unsent.cites, *sent.cites])
+    return CitedValue(share, [*unsent.cites, *sent.cites])
 
 
 @of_run("connect_error_ratio", why=NOT_MEASURED)
 def _connects(ctx: Context) -> Found:
     failed, tried = measured(ctx, "connect_errors"), measured(ctx, "connects")
-    return Seen(ratio(number(failed.value), number(tried.value)), [*failed.cites, *tried.cites])
+    return CitedValue(
+        ratio(number(failed.value), number(tried.value)), [*failed.cites, *tried.cites]
+    )
 
 
 @of_run("workers_lost", why=NOT_MEASURED)
 def _lost(ctx: Context) -> Found:
     if ctx.answered and not reports_at_end(ctx.answered[-1]):
         # This load generator is one process.
-        return Seen("none", ctx.cite_status("state", ctx.answered[0]))
+        return CitedValue("none", ctx.cite_status("state", ctx.answered[0]))
     lost = pointed(ctx.bundle.read_json(FILE), "/run/lost")
     if not isinstance(lost, list):
         return NOT_MEASURED
     names = [str(name) for name in lost[:MOST_WORKERS]]
     cites = [ctx.bundle.cite(FILE, pointer=f"/run/lost/{n}", value=v) for n, v in enumerate(names)]
-    return Seen(join(_named(ctx, n) for n in names) or "none", cites or measured(ctx, "sent").cites)
+    return CitedValue(
+        join(_named(ctx, n) for n in names) or "none", cites or measured(ctx, "sent").cites
+    )
 
 
 @of_run("slowest_worker", "slowest_worker_latency_mean", why="the load had fewer than two workers")
@@ -96,10 +102,10 @@ def _slowest(ctx: Context) -> Found:
     means = {name: measured(ctx, f"workers/{name}/sendack/mean") for name in ctx.senders}
     known = {name: seen for name, seen in means.items() if seen.value is not None}
     if len(known) < 2:
-        return Seen(None)
+        return CitedValue(None)
     name = max(known, key=lambda each: known[each].amount)
     return {
-        "slowest_worker": Seen(_named(ctx, name), known[name].cites),
+        "slowest_worker": CitedValue(_named(ctx, name), known[name].cites),
         "slowest_worker_latency_mean": known[name],
     }
 

@@ -35,7 +35,7 @@ MISSING = "the evidence is missing"
 _DAMAGE = (ValueError, KeyError, IndexError, TypeError, ArithmeticError, AttributeError, OSError)
 
 
-class Seen(NamedTuple):
+class CitedValue(NamedTuple):
     """The value of a signal, and the citations that support it.
 
     Attributes:
@@ -58,7 +58,7 @@ class Seen(NamedTuple):
         return float(self.value or 0)
 
 
-Found = Seen | str | Mapping[str, Seen | str]
+Found = CitedValue | str | Mapping[str, CitedValue | str]
 """The result of a signal function: one value for all its signals, or values by signal name. A
 string is the reason why a value is unknown."""
 
@@ -131,7 +131,7 @@ def of_gate(*names: str, why: str = MISSING) -> Callable[[F], F]:
     return register
 
 
-def of_known(ctx: Context, name: str, how: str) -> Seen | str:
+def of_known(ctx: Context, name: str, how: str) -> CitedValue | str:
     """Combine the nodes' values of a signal into their sum, maximum or minimum.
 
     Nodes with unknown values are skipped, so that one failed node does not hide the others. A sum
@@ -144,10 +144,10 @@ def of_known(ctx: Context, name: str, how: str) -> Seen | str:
     known.sort(key=lambda seen: -seen.amount)
     numbers = [seen.amount for seen in known]
     if how == "min":
-        return Seen(numbers[-1], known[-1].cites)
+        return CitedValue(numbers[-1], known[-1].cites)
     cites = [c for seen in known for c in seen.cites[:2]]
     since = min((seen.since for seen in known if seen.since is not None), default=None)
-    return Seen(exact_sum(numbers) if how == "sum" else numbers[0], cites, since)
+    return CitedValue(exact_sum(numbers) if how == "sum" else numbers[0], cites, since)
 
 
 class Context:
@@ -163,7 +163,7 @@ class Context:
         self.nodes = bundle.nodes
         self.window = bundle.window
         self.signals = SignalSet(names=catalogue(), nodes=bundle.nodes)
-        self.found: dict[tuple[str, str | None], Seen] = {}
+        self.found: dict[tuple[str, str | None], CitedValue] = {}
         self._strict = strict
 
     # -- evidence -----------------------------------------------------------------------------
@@ -290,7 +290,7 @@ class Context:
             raise RecursionError(f"{name} depends on itself")
         return signal
 
-    def seen(self, name: str, node: str | None = None) -> Seen:
+    def seen(self, name: str, node: str | None = None) -> CitedValue:
         """Return the unrounded value of a signal, together with all of its citations."""
         self.signal(name, node)
         return self.found[name, node]
@@ -321,9 +321,9 @@ class Context:
             one = found.get(each, why) if isinstance(found, Mapping) else found
             self._state(each, node, one, why)
 
-    def _state(self, name: str, node: str | None, found: Seen | str, why: str) -> None:
+    def _state(self, name: str, node: str | None, found: CitedValue | str, why: str) -> None:
         unit = catalogue()[name]["unit"]
-        seen = Seen(None) if isinstance(found, str) else found
+        seen = CitedValue(None) if isinstance(found, str) else found
         value, cites = tidy(seen.value), tuple(dict.fromkeys(seen.cites))[:CITE_MAX]
         self.found[name, node] = seen
         if value is None or not cites:
@@ -412,10 +412,10 @@ class Context:
         return [self.bundle.cite(file, line=line) for line in ends]
 
 
-def highest(readings: Iterable[Seen]) -> Seen:
-    """Return the reading with the highest value, or ``Seen(None)`` if no value is known."""
+def highest(readings: Iterable[CitedValue]) -> CitedValue:
+    """Return the reading with the highest value, or ``CitedValue(None)`` if no value is known."""
     known = (reading for reading in readings if reading.value is not None)
-    return max(known, key=lambda reading: reading.amount, default=Seen(None))
+    return max(known, key=lambda reading: reading.amount, default=CitedValue(None))
 
 
 def pointed(document: object, pointer: str) -> Any:

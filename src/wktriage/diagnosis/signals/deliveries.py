@@ -25,7 +25,7 @@ from wktriage.diagnosis.signals.accounting import (
     Traffic,
     account_for,
 )
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, pointed
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_run, pointed
 from wktriage.diagnosis.signals.message_counts import (
     COUNTERS,
     SERIES,
@@ -184,14 +184,14 @@ def cite_step(
     return [citation for citations in ends for citation in citations[:1]]
 
 
-def _share(ctx: Context, account: MessageAccount, miscounts: Sequence[Miscount]) -> Seen:
+def _share(ctx: Context, account: MessageAccount, miscounts: Sequence[Miscount]) -> CitedValue:
     if not miscounts:
         ends: Sequence[DeliveryStep] = ("written", "owed")
-        return Seen(0, [c for step in ends for c in cite_step(ctx.bundle, account, step)])
+        return CitedValue(0, [c for step in ends for c in cite_step(ctx.bundle, account, step)])
     main = miscounts[0]
     steps = (main.step, main.previous)
     cites = [c for step in steps for c in cite_step(ctx.bundle, account, step, main.node)]
-    return Seen(exact_sum(each.share for each in miscounts), cites, main.since, main.since)
+    return CitedValue(exact_sum(each.share for each in miscounts), cites, main.since, main.since)
 
 
 @of_run(
@@ -201,7 +201,7 @@ def _miscounted(ctx: Context) -> Found:
     if (account := read_deliveries(ctx.bundle, ctx).account) is None:
         return {}
     lost = _share(ctx, account, account.lost)
-    found: dict[str, Seen | str] = {
+    found: dict[str, CitedValue | str] = {
         LOST: lost,
         REPEATED: _share(ctx, account, account.repeated),
     }
@@ -227,12 +227,12 @@ def _unrouted(ctx: Context) -> Found:
                 "connected"
             )
         known = cuts and None not in (total(cuts[-1], "routes"), total(cuts[-1], "connections"))
-        return Seen(0, cite_counts(ctx.bundle, cuts[-1], "routes")) if known else {}
+        return CitedValue(0, cite_counts(ctx.bundle, cuts[-1], "routes")) if known else {}
     gauges = (cite_counts(ctx.bundle, outage.worst, name) for name in ("routes", "connections"))
     cites = [citation for pair in zip(*gauges, strict=False) for citation in pair]
     return {
-        "users_without_route": Seen(outage.users, cites, outage.first_seen),
-        UNROUTED: Seen(outage.share, cites, outage.first_seen),
+        "users_without_route": CitedValue(outage.users, cites, outage.first_seen),
+        UNROUTED: CitedValue(outage.share, cites, outage.first_seen),
     }
 
 
@@ -241,7 +241,7 @@ def _explained(ctx: Context) -> Found:
     """Return whether users without a presence route account for the lost deliveries."""
     cuts, account, outage = read_deliveries(ctx.bundle, ctx)
     if presence.is_rebuilt_on_demand(cuts, ctx.bundle.topology.capabilities):
-        return Seen(False, cite_counts(ctx.bundle, cuts[-1], "connections"))
+        return CitedValue(False, cite_counts(ctx.bundle, cuts[-1], "connections"))
     if outage is None:
         explained = False
     elif account is None or not account.lost:
@@ -250,7 +250,7 @@ def _explained(ctx: Context) -> Found:
         main = account.lost[0]
         at_lookup = main.step in ("bound", "written") and main.previous != "bound"
         explained = at_lookup and main.share <= UNEVEN_USERS_FACTOR * outage.share
-    return Seen(explained, ctx.cites(UNROUTED))
+    return CitedValue(explained, ctx.cites(UNROUTED))
 
 
 @of_run("settling_seconds", "unsettled", why="the load did not wait for the leaders")
@@ -258,12 +258,12 @@ def _settling(ctx: Context) -> Found:
     seconds, cites = ctx.document("fingerprint.json", "/observed/settling_seconds")
     why, why_cites = ctx.document("fingerprint.json", "/observed/unsettled")
     return {
-        "settling_seconds": Seen(number(seconds), cites),
-        "unsettled": Seen(str(why or "none"), why_cites or cites),
+        "settling_seconds": CitedValue(number(seconds), cites),
+        "unsettled": CitedValue(str(why or "none"), why_cites or cites),
     }
 
 
 @of_run("routes_awaited", why="the presence routes were not checked before the measurement")
 def _awaited(ctx: Context) -> Found:
     users, cites = ctx.document("window.json", "/routes_awaited")
-    return Seen(number(users), cites)
+    return CitedValue(number(users), cites)

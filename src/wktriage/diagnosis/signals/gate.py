@@ -12,7 +12,7 @@ from wktriage.bundle.readers import gate
 from wktriage.bundle.readers.gate import LATENCY_CRITERIA, OPERATIONS, Cut, GateRun, in_bundle
 from wktriage.bundle.readers.prom import EMPTY, Histogram
 from wktriage.core.model import Citation
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_gate, ratio
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_gate, ratio
 from wktriage.diagnosis.signals.hosts import FULL_CPU_SHARE
 from wktriage.diagnosis.signals.metrics import ADMISSIONS, APPEND_STAGE, CREATION, SEND, is_tick
 from wktriage.diagnosis.signals.servers import SENDS
@@ -53,7 +53,7 @@ def _count_slow(run: GateRun, operation: gate.Operation) -> float:
 @of_gate(*LATENCY_CRITERIA, why=_NO_REPORT)
 def _over_limits(ctx: Context, run: GateRun, _node: str) -> Found:
     return {
-        name: Seen(
+        name: CitedValue(
             run.share_over_limit(operation, percentile),
             _cite(ctx, f"/latency/{_HISTOGRAM_KEYS[operation]}/count"),
         )
@@ -79,9 +79,9 @@ def _at_clients(ctx: Context, run: GateRun, _node: str) -> Found:
     mean, inside = (unwritten.mean or 0.0) + unanswered.mean, ctx.number("send_server_latency_mean")
     cites = _cite(ctx, "/latency/send_write_to_ack/sum_nanos")
     return {
-        "sends_slow_share": Seen(ratio(slow, hot.count + cold.count), cites),
-        "client_latency_mean": Seen(mean, cites),
-        "gate_time_outside_servers": Seen(inside and max(0.0, mean - inside), cites),
+        "sends_slow_share": CitedValue(ratio(slow, hot.count + cold.count), cites),
+        "client_latency_mean": CitedValue(mean, cites),
+        "gate_time_outside_servers": CitedValue(inside and max(0.0, mean - inside), cites),
     }
 
 
@@ -95,7 +95,7 @@ def _late_at_clients(ctx: Context, run: GateRun, _node: str) -> Found:
             return handled
         in_servers += _count_above(handled, SHARED_BOUND_S)
         cites += ctx.metrics.cite_histogram(node, SEND, SENDS)[:1]
-    return Seen(ratio(max(0.0, late - in_servers), late), cites)
+    return CitedValue(ratio(max(0.0, late - in_servers), late), cites)
 
 
 @of_gate("send_errors", "send_error_ratio", "recv_errors", "recv_error_ratio", why=_NO_COUNTERS)
@@ -113,9 +113,9 @@ def _errors(ctx: Context, run: GateRun, _node: str) -> Found:
             _cite(ctx, f"/messages/{name}")[0] if run.final else _cite_cut(ctx, run.cuts[-1], name)
             for name in counters
         ]
-        found[f"{kind}_errors"] = Seen(count, cites)
+        found[f"{kind}_errors"] = CitedValue(count, cites)
         tried = (ctx.number("messages_sent") or 0.0) + count
-        found[f"{kind}_error_ratio"] = Seen(ratio(count, tried), cites)
+        found[f"{kind}_error_ratio"] = CitedValue(ratio(count, tried), cites)
     return found
 
 
@@ -131,10 +131,12 @@ def _rates(ctx: Context, run: GateRun, _node: str) -> Found:
     due = offered * min(seconds, run.result.measured_duration_seconds)
     cites = [_cite_cut(ctx, last, "send_acknowledged"), _cite_cut(ctx, first, before)]
     return {
-        "offered_rate": Seen(*ctx.document(in_bundle(gate.RESULT), "/offered_rate_per_second")),
-        "messages_sent": Seen(acknowledged, cites),
-        "sent_rate": Seen(ratio(acknowledged, seconds), cites),
-        "achieved_rate_ratio": Seen(min(1.0, acknowledged / due) if due > 0 else None, cites),
+        "offered_rate": CitedValue(
+            *ctx.document(in_bundle(gate.RESULT), "/offered_rate_per_second")
+        ),
+        "messages_sent": CitedValue(acknowledged, cites),
+        "sent_rate": CitedValue(ratio(acknowledged, seconds), cites),
+        "achieved_rate_ratio": CitedValue(min(1.0, acknowledged / due) if due > 0 else None, cites),
     }
 
 
@@ -146,13 +148,15 @@ def _other_criteria(ctx: Context, run: GateRun, _node: str) -> Found:
     pointers = ("/sync/failures", "/lifecycle/product_failures", "/meta_create/errors")
     warned = [c for name in OPERATIONS for c in _cite(ctx, f"/latency/warnings/{name}")[:1]]
     found = {
-        "gate_failed_operations": Seen(failed, [_cite(ctx, pointer)[0] for pointer in pointers]),
-        "gate_latency_breaches": Seen(sum(final.latency.warnings.values()), warned),
+        "gate_failed_operations": CitedValue(
+            failed, [_cite(ctx, pointer)[0] for pointer in pointers]
+        ),
+        "gate_latency_breaches": CitedValue(sum(final.latency.warnings.values()), warned),
     }
     if run.result and run.result.product_queue_evidence_complete:
         answered = final.messages.sent <= final.messages.send_acknowledged + final.messages.terminal
         emptied, cites = ctx.document(in_bundle(gate.RESULT), "/product_queues_converged")
-        found["gate_drained"] = Seen(answered and emptied, cites)
+        found["gate_drained"] = CitedValue(answered and emptied, cites)
     return found
 
 
@@ -160,17 +164,19 @@ def _other_criteria(ctx: Context, run: GateRun, _node: str) -> Found:
 def _ending(ctx: Context, run: GateRun, _node: str) -> Found:
     found = {}
     if run.result:
-        found["gate_passed"] = Seen(run.passed, ctx.document(in_bundle(gate.RESULT), "/outcome")[1])
+        found["gate_passed"] = CitedValue(
+            run.passed, ctx.document(in_bundle(gate.RESULT), "/outcome")[1]
+        )
     if run.ending:
         # Every second the coordinator grants each worker its sends, and gives up if that is late.
         late = run.ending.codes.get("grant_failure_code") in ("delivery", "tick", "coverage")
         cite = ctx.bundle.cite(in_bundle(gate.COORDINATOR_LOG), line=run.ending.line)
-        found["gate_lost_pace"] = Seen(
+        found["gate_lost_pace"] = CitedValue(
             late and "worker_runtime_code" not in run.ending.codes, [cite]
         )
     if ctx.bundle.exists(file := in_bundle(gate.CONTINUITY)):
         lost = [name for name in run.dead if name.startswith("worker")]
-        found["workers_lost"] = Seen(join(lost) or "none", [ctx.bundle.cite(file)])
+        found["workers_lost"] = CitedValue(join(lost) or "none", [ctx.bundle.cite(file)])
     return found
 
 
@@ -179,7 +185,7 @@ def _exited(ctx: Context, run: GateRun, node: str) -> Found:
     if not ctx.bundle.exists(file := in_bundle(gate.CONTINUITY)):
         return {}
     line = run.dead.get(ctx.bundle.metrics_key(node).replace("node", "service-"))
-    return Seen(line is not None, [ctx.bundle.cite(file, line=line)])
+    return CitedValue(line is not None, [ctx.bundle.cite(file, line=line)])
 
 
 @of_gate(
@@ -206,7 +212,7 @@ def _standstill(ctx: Context, _run: GateRun, node: str) -> Found:
     own, fewest, most = ticks.pop(node), min(ticks.values()), max(ticks.values())
     # All nodes miss ticks on a CPU-saturated host, so subtract the spread among the peers.
     missed = max(0.0, fewest - own - (most - fewest))
-    return Seen(missed / most * (ctx.metrics.seconds(node) or 0.0), cites)
+    return CitedValue(missed / most * (ctx.metrics.seconds(node) or 0.0), cites)
 
 
 @of_gate("channel_metadata_created_ratio")
@@ -226,7 +232,7 @@ def _hot_creations(ctx: Context, run: GateRun, _node: str) -> Found:
     by_node = [ctx.metrics.histogram(node, APPEND_STAGE, labels) for node in ctx.nodes]
     created = sum((each for each in by_node if not isinstance(each, str)), EMPTY)
     cites = [c for n in ctx.nodes for c in ctx.metrics.cite_histogram(n, APPEND_STAGE, labels)[:1]]
-    found = {"gate_creation_mean": Seen(created.mean, cites)}
+    found = {"gate_creation_mean": CitedValue(created.mean, cites)}
     hot, cold, limit = run.latencies("hot"), run.latencies("cold"), run.limit("hot")
     answered = (ctx.number("sendack_rate") or 0.0) * (ctx.number("window_seconds") or 0.0)
     if hot and cold and limit and answered and (slow_hot := _count_slow(run, "hot")):
@@ -236,7 +242,7 @@ def _hot_creations(ctx: Context, run: GateRun, _node: str) -> Found:
         # The clients begin to count up to a second before the nodes are scraped.
         slow_creations = _count_above(created, bound) * (hot.count + cold.count) / answered
         unclaimed = max(0.0, slow_creations - _count_above(cold, _bound_up_to(cold, bound)))
-        found["gate_hot_creating_share"] = Seen(min(1.0, unclaimed / slow_hot), cites)
+        found["gate_hot_creating_share"] = CitedValue(min(1.0, unclaimed / slow_hot), cites)
     return found
 
 
@@ -273,7 +279,7 @@ def _host_busy(ctx: Context, run: GateRun, _node: str) -> Found:
             full -= run.warmed_up.resources.capacity.cpu_high_samples[0]
             taken -= run.warmed_up.resources.capacity.samples
         least = FULL_CPU_SHARE if 2 * full >= taken > 0 else 0.0
-    return Seen(min(1.0, max(least, median(shares))), cites) if shares else {}
+    return CitedValue(min(1.0, max(least, median(shares))), cites) if shares else {}
 
 
 @of_gate(
@@ -292,8 +298,8 @@ def _host_shares(ctx: Context, _run: GateRun, _node: str) -> Found:
     ours = min(busy, (sum(nodes) + jiffies / JIFFIES_PER_SECOND / seconds) / cpus)
     cites = [*ctx.cites("host_cpu_busy")[:2], *ctx.cites("node_cpu_cores")]
     return {
-        "containers_cpu_of_host": Seen(ours, cites),
-        "foreign_cpu_of_host": Seen(busy - ours, cites),
+        "containers_cpu_of_host": CitedValue(ours, cites),
+        "foreign_cpu_of_host": CitedValue(busy - ours, cites),
     }
 
 
@@ -303,4 +309,6 @@ def _disk_free(ctx: Context, _run: GateRun, _node: str) -> Found:
         _host_values(ctx, "node-1-after", f"node_filesystem_{kind}_bytes")
         for kind in ("avail", "size")
     )
-    return Seen(ratio(free[0][0], size[0][0]), [free[0][1], size[0][1]]) if free and size else {}
+    return (
+        CitedValue(ratio(free[0][0], size[0][0]), [free[0][1], size[0][1]]) if free and size else {}
+    )

@@ -12,7 +12,7 @@ from wktriage.bundle.readers import prom
 from wktriage.bundle.readers.jsonl import exact_sum, number
 from wktriage.bundle.readers.prom import Scrape
 from wktriage.diagnosis.signals import metrics
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_nodes
 from wktriage.diagnosis.signals.trend import Points, Trend
 from wktriage.profiles import consumers
 from wktriage.profiles.stacks import Profile, difference
@@ -166,13 +166,13 @@ def room(scrape: Scrape, memory: float | None, disks: object) -> dict[Quantity, 
     return {MEMORY: memory, FILES: files, DATA: min(free, default=None)}
 
 
-def _largest_gain(ctx: Context, series: Sequence[Source], *, in_libraries: bool) -> Seen:
+def _largest_gain(ctx: Context, series: Sequence[Source], *, in_libraries: bool) -> CitedValue:
     """Return the largest increase of any function between the first and the last profile."""
     if len(series) < 2:
-        return Seen(None)
+        return CitedValue(None)
     added = consumers.by_function({"": difference(series[0].profile, series[-1].profile).stacks})
     gains = [each.value for each in added.values() if in_libraries or not each.in_library]
-    return Seen(max([0.0, *gains]), [ctx.bundle.cite(series[n].files[0]) for n in (0, -1)])
+    return CitedValue(max([0.0, *gains]), [ctx.bundle.cite(series[n].files[0]) for n in (0, -1)])
 
 
 @of_nodes(
@@ -210,14 +210,14 @@ def _growth(ctx: Context, node: str) -> Found:
     left = room(last, min(memory, default=None), next(iter(disks), None))
     cites = [ctx.bundle.cite(scrape.file) for scrape in (steps[0][2], last)]
     found = {
-        quantity.signal: Seen("none", cites)
+        quantity.signal: CitedValue("none", cites)
         for quantity, points in history.items()
         if quantity in QUANTITIES and last.points(quantity.family)
         if points[-1][0] - points[0][0] >= SHORTEST_GROWTH_S
     }
     for name, forecast in forecasts(history, left).items():
-        found[name] = Seen("steady", cites, fact=forecast)
+        found[name] = CitedValue("steady", cites, fact=forecast)
     heaps = profiles.read(ctx.bundle)[node].heaps[:2]
     grown = holder(*(heap.profile for heap in heaps)) if len(heaps) == 2 else ""
     both = [ctx.bundle.cite(heap.files[0]) for heap in heaps]
-    return found | {"node_heap_holder": Seen(grown or None, both)}
+    return found | {"node_heap_holder": CitedValue(grown or None, both)}

@@ -18,9 +18,9 @@ from wktriage.core.yaml_files import parse_evidence
 from wktriage.diagnosis.signals import client_load
 from wktriage.diagnosis.signals.context import (
     MISSING,
+    CitedValue,
     Context,
     Found,
-    Seen,
     highest,
     of_nodes,
     of_run,
@@ -73,7 +73,7 @@ def _of_each(name: str, *, cluster: str = "max", why: str = MISSING) -> Callable
     def register(read: Reader) -> Reader:
         def of_simulator(ctx: Context) -> Found:
             found = [read(ctx, name) for name in ctx.senders]
-            worst = highest(each for each in found if isinstance(each, Seen))
+            worst = highest(each for each in found if isinstance(each, CitedValue))
             return found[0] if worst.value is None else worst
 
         of_run(f"sim_{name}", why=why)(of_simulator)
@@ -90,10 +90,12 @@ def _samples(ctx: Context, entity: str, *counters: str) -> list[UsageSample]:
 
 def _peak(
     ctx: Context, entity: str, samples: list[UsageSample], value: Callable[[UsageSample], float]
-) -> Seen:
+) -> CitedValue:
     """Return the highest value in any of the samples, and cite that sample."""
     top = max(samples, key=value, default=None)
-    return Seen(None) if top is None else Seen(value(top), ctx.cite_usage(entity, [top]))
+    return (
+        CitedValue(None) if top is None else CitedValue(value(top), ctx.cite_usage(entity, [top]))
+    )
 
 
 # -- CPU of nodes and simulator -------------------------------------------------------------------
@@ -107,11 +109,11 @@ def cpu_samples(ctx: Context, entity: str) -> list[UsageSample]:
     return [s for s in _samples(ctx, entity) if s.cpu_cores is not None]
 
 
-def _mean(ctx: Context, entity: str) -> Seen:
+def _mean(ctx: Context, entity: str) -> CitedValue:
     """Return the mean CPU usage in the window, in cores."""
     inside = cpu_samples(ctx, entity)
     total = exact_sum(s.cpu_cores or 0.0 for s in inside)
-    return Seen(ratio(total, len(inside)), ctx.cite_usage(entity, inside))
+    return CitedValue(ratio(total, len(inside)), ctx.cite_usage(entity, inside))
 
 
 @_of_each("cpu_cores", cluster="sum", why=NO_CPU)
@@ -123,7 +125,7 @@ def _cores(ctx: Context, entity: str) -> Found:
     if isinstance(grown, str):
         return NO_CPU
     cores = ratio(grown[0], ctx.metrics.seconds(entity))
-    return Seen(cores, ctx.metrics.cite_counter(entity, CPU, grown[1]))
+    return CitedValue(cores, ctx.metrics.cite_counter(entity, CPU, grown[1]))
 
 
 @of_nodes("node_cpu_max_cores", cluster="max", why=NO_CPU)
@@ -132,11 +134,11 @@ def _most_cores(ctx: Context, node: str) -> Found:
 
 
 @of_nodes("node_cpu_limit_cores", why="this value was not recorded")
-def _limit(ctx: Context, entity: str) -> Seen:
+def _limit(ctx: Context, entity: str) -> CitedValue:
     """Return the CPU quota in cores, or the host's number of cores if there is no quota."""
     samples = ctx.usage_of(entity)
     if quota := [s for s in samples if s.cpu_limit]:
-        return Seen(quota[-1].cpu_limit, ctx.cite_usage(entity, quota[-1:]))
+        return CitedValue(quota[-1].cpu_limit, ctx.cite_usage(entity, quota[-1:]))
     service = ctx.bundle.once("services", lambda: _services(ctx)).get(entity)
     for pointer in ("/cpus", "/deploy/resources/limits/cpus"):
         try:
@@ -144,15 +146,15 @@ def _limit(ctx: Context, entity: str) -> Seen:
         except (ValueError, TypeError, OverflowError):
             continue
         if 0 < cpus < float("inf"):
-            return Seen(cpus, [ctx.bundle.cite("compose-config.yml")])
+            return CitedValue(cpus, [ctx.bundle.cite("compose-config.yml")])
     free = [s for s in samples if s.cpu_limited is False][-1:]
     host = ctx.seen("host_ncpu")
     if entity in ctx.senders and ctx.bundle.topology.workers:
         # Load hosts are often smaller than the others.
         for own in (each for each in ctx.hosts if each.name == _hosts_of(ctx).get(entity)):
             for cpus, row in list(own.values("ncpu"))[:1]:
-                host = Seen(cpus, [ctx.cite_row("host.jsonl", row, "/ncpu")])
-    return Seen(host.value if free else None, [*host.cites, *ctx.cite_usage(entity, free)])
+                host = CitedValue(cpus, [ctx.cite_row("host.jsonl", row, "/ncpu")])
+    return CitedValue(host.value if free else None, [*host.cites, *ctx.cite_usage(entity, free)])
 
 
 def _services(ctx: Context) -> dict[str, Any]:
@@ -176,7 +178,7 @@ def _of_limit(ctx: Context, entity: str) -> Found:
     used = _mean(ctx, entity) if entity in ctx.senders else ctx.seen("node_cpu_cores", entity)
     limit = _limit(ctx, entity)
     share = ratio(number(used.value), number(limit.value))
-    return Seen(share, [*used.cites[:2], *limit.cites])
+    return CitedValue(share, [*used.cites[:2], *limit.cites])
 
 
 @_of_each("throttled_ratio", why="throttling is not recorded")
@@ -184,14 +186,14 @@ def _throttled(ctx: Context, entity: str) -> Found:
     """Return the share of CPU periods in the window in which the process was throttled."""
     inside = [s for s in _samples(ctx, entity) if None not in (s.periods, s.throttled_periods)]
     if len(inside) < 2:
-        return Seen(None)
+        return CitedValue(None)
     periods = throttled = 0.0
     for a, b in pairwise(inside):
         grown = (b.periods or 0.0) - (a.periods or 0.0)
         if grown > 0:
             periods += grown
             throttled += max(0.0, (b.throttled_periods or 0.0) - (a.throttled_periods or 0.0))
-    return Seen(ratio(throttled, periods) or 0.0, ctx.cite_usage(entity, inside))
+    return CitedValue(ratio(throttled, periods) or 0.0, ctx.cite_usage(entity, inside))
 
 
 @of_nodes("node_cpu_wait_share", cluster="max", why=NOT_COUNTED)
@@ -200,12 +202,12 @@ def _waiting(ctx: Context, node: str) -> Found:
     inside = _samples(ctx, node, "cpu_wait_us")
     cores = _mean(ctx, node).value
     if len(inside) < 2 or cores is None:
-        return Seen(None)
+        return CitedValue(None)
     first, last = inside[0], inside[-1]
     waited = (last.counters["cpu_wait_us"] - first.counters["cpu_wait_us"]) / 1e6
     ran = float(cores) * (last.time - first.time)
     share = ratio(waited, waited + ran) if waited >= 0 else None
-    return Seen(share, ctx.cite_usage(node, [first, last]))
+    return CitedValue(share, ctx.cite_usage(node, [first, last]))
 
 
 @of_nodes("cost_written", cluster="sum", why=NOT_COUNTED)
@@ -216,7 +218,7 @@ def _written(ctx: Context, node: str) -> Found:
     sent = ctx.number("messages_sent")
     messages = sent and sent + len(client_load.messages_in_window(ctx.bundle))
     written = ratio(grown, messages) if len(inside) > 1 else None
-    return Seen(written, [*ctx.cite_usage(node, inside), *ctx.cites("messages_sent")])
+    return CitedValue(written, [*ctx.cite_usage(node, inside), *ctx.cites("messages_sent")])
 
 
 # -- CPU of hosts ---------------------------------------------------------------------------------
@@ -225,10 +227,10 @@ def _written(ctx: Context, node: str) -> Found:
 @of_run("host_ncpu", why="the number of CPUs is not recorded")
 def _cpus(ctx: Context) -> Found:
     for cpus, row in [entry for host in ctx.hosts for entry in host.values("ncpu") if entry[0]][:1]:
-        return Seen(cpus, [ctx.cite_row("host.jsonl", row, "/ncpu")])
+        return CitedValue(cpus, [ctx.cite_row("host.jsonl", row, "/ncpu")])
     cpus, cites = ctx.document("fingerprint.json", "/observed/ncpu")
     # With a quota, a node may see fewer processors than its host has: use the highest number.
-    return Seen(number(cpus), cites) if number(cpus) else ctx.seen("node_processors")
+    return CitedValue(number(cpus), cites) if number(cpus) else ctx.seen("node_processors")
 
 
 def gomaxprocs(in_use: float, sys: float) -> int | None:
@@ -266,8 +268,8 @@ def _processors(ctx: Context, node: str) -> Found:
         in_use, sys = scrape.first(MCACHE_IN_USE), scrape.first(MCACHE_SYS)
         if in_use is not None and sys is not None:
             cites = [ctx.metrics.cite(scrape, point) for point in (in_use, sys)]
-            return Seen(gomaxprocs(in_use.value, sys.value), cites)
-    return Seen(None)
+            return CitedValue(gomaxprocs(in_use.value, sys.value), cites)
+    return CitedValue(None)
 
 
 @of_nodes(
@@ -278,7 +280,9 @@ def _processors_per_cpu(ctx: Context, node: str) -> Found:
     limit = ctx.number("node_cpu_limit_cores", node)
     # There is always at least one processor.
     value = processors / max(1.0, limit) if processors and limit else None
-    return Seen(value, ctx.cites("node_processors", node) + ctx.cites("node_cpu_limit_cores", node))
+    return CitedValue(
+        value, ctx.cites("node_processors", node) + ctx.cites("node_cpu_limit_cores", node)
+    )
 
 
 def _ends(ctx: Context, host: HostSamples, field: str) -> list[Citation]:
@@ -294,9 +298,11 @@ def _busy(ctx: Context) -> Found:
     is_named = busy is not None and len(ctx.hosts) > 1
     steal = "cpu_steal_ticks"
     return {
-        "host_cpu_busy": Seen(busy and max(0.0, busy), cites),
-        "busiest_host": Seen(clean(host.name, NAME_MAX) if is_named else None, cites),
-        "host_cpu_steal": highest(Seen(h.share(steal), _ends(ctx, h, steal)) for h in ctx.hosts),
+        "host_cpu_busy": CitedValue(busy and max(0.0, busy), cites),
+        "busiest_host": CitedValue(clean(host.name, NAME_MAX) if is_named else None, cites),
+        "host_cpu_steal": highest(
+            CitedValue(h.share(steal), _ends(ctx, h, steal)) for h in ctx.hosts
+        ),
     }
 
 
@@ -314,7 +320,7 @@ def _other_programs(ctx: Context) -> Found:
         if isinstance(seconds := row.data.get("cpu_seconds_by_name"), dict)
     ]
     if len(snapshots) < 2:
-        return Seen(None)
+        return CitedValue(None)
     (before, first), (after, last) = snapshots[0], snapshots[-1]
     span = (after.time or 0.0) - (before.time or 0.0)
     cores = {
@@ -324,7 +330,7 @@ def _other_programs(ctx: Context) -> Found:
     }
     largest = sorted((n for n in cores if cores[n] >= WORTH_NAMING), key=lambda n: -cores[n])
     cites = [ctx.bundle.cite("host.jsonl", line=row.line) for row in (before, after)]
-    return Seen(join(f"{n} ({cores[n]:.2g} cores)" for n in largest[:3]) or "none", cites)
+    return CitedValue(join(f"{n} ({cores[n]:.2g} cores)" for n in largest[:3]) or "none", cites)
 
 
 @of_run(
@@ -345,7 +351,7 @@ def _shares(ctx: Context) -> Found:
         share = (
             ratio(exact_sum(m.amount for m in means), ctx.number("host_ncpu")) if cites else None
         )
-        return {"containers_cpu_of_host": Seen(share, [*cites, *ctx.cites("host_ncpu")])}
+        return {"containers_cpu_of_host": CitedValue(share, [*cites, *ctx.cites("host_ncpu")])}
     hosts = [_shares_of_host(ctx, host) for host in ctx.hosts]
     found = {"containers_cpu_of_host": highest(each["containers_cpu_of_host"] for each in hosts)}
     # Any host with unknown usage might be the one with the most background load.
@@ -362,7 +368,7 @@ def _hosts_of(ctx: Context) -> dict[str, str]:
     return {SIM: str(ctx.bundle.topology.sim.host), **hosts}
 
 
-def _shares_of_host(ctx: Context, host: HostSamples) -> dict[str, Seen]:
+def _shares_of_host(ctx: Context, host: HostSamples) -> dict[str, CitedValue]:
     """Return the CPU usage of the stack and of background load on one host.
 
     The signals for background load are omitted if that load cannot be computed.
@@ -375,13 +381,13 @@ def _shares_of_host(ctx: Context, host: HostSamples) -> dict[str, Seen]:
     cpus = ctx.number("host_ncpu") if alone else next((n for n, _ in host.values("ncpu")), None)
     cites = [*_ends(ctx, host, "cpu_idle_ticks"), *(ctx.cites("host_ncpu") if alone else ())]
     cites += [c for mean in known for c in mean.cites[:1]]
-    found = {"containers_cpu_of_host": Seen(ratio(stack, cpus), cites)}
+    found = {"containers_cpu_of_host": CitedValue(ratio(stack, cpus), cites)}
     busy = host.busy()
     if busy is not None and cpus and stack is not None and len(known) == len(entities):
         stolen = host.share("cpu_steal_ticks") or 0.0
         background = max(0.0, (busy - stolen) * cpus - stack - (host.collector_cores() or 0.0))
-        found["foreign_cpu_cores"] = Seen(background, cites)
-        found["foreign_cpu_of_host"] = Seen(background / cpus, cites)
+        found["foreign_cpu_cores"] = CitedValue(background, cites)
+        found["foreign_cpu_of_host"] = CitedValue(background / cpus, cites)
     return found
 
 
@@ -389,7 +395,7 @@ def _shares_of_host(ctx: Context, host: HostSamples) -> dict[str, Seen]:
 def _collector(ctx: Context) -> Found:
     cores = [c for host in ctx.hosts if (c := host.collector_cores()) is not None]
     cites = [c for host in ctx.hosts for c in _ends(ctx, host, "collector_cpu_seconds")]
-    return Seen(exact_sum(cores) if cores else None, cites)
+    return CitedValue(exact_sum(cores) if cores else None, cites)
 
 
 # -- disks ----------------------------------------------------------------------------------------
@@ -411,8 +417,8 @@ def _disk_free(ctx: Context) -> Found:
     rows = [(disk_share(row), row) for host in ctx.hosts for row in host.rows]
     known = [(share, row) for share, row in rows if share is not None]
     for share, row in sorted(known, key=lambda entry: entry[0])[:1]:
-        return Seen(share, [ctx.cite_row("host.jsonl", row, "/disks")])
-    return Seen(None)
+        return CitedValue(share, [ctx.cite_row("host.jsonl", row, "/disks")])
+    return CitedValue(None)
 
 
 @of_nodes(
@@ -440,7 +446,7 @@ def _device_share(ctx: Context, node: str) -> Found:
     share = ratio(took, (ctx.number("storage_commit_mean", node) or 0.0) * 1000)
     cites = [ctx.bundle.cite("host.jsonl", line=line) for line in ends]
     value = None if share is None else min(1.0, share)
-    return Seen(value, [*cites, *ctx.cites("storage_commit_mean", node)])
+    return CitedValue(value, [*cites, *ctx.cites("storage_commit_mean", node)])
 
 
 def _device(row: Row, directory: object) -> dict[str, Any] | None:
@@ -463,7 +469,7 @@ def _retransmitted(ctx: Context, entity: str) -> Found:
     retransmitted, sent = (_growth(inside, name) for name in names)
     # OutSegs does not include retransmitted segments (RFC 4022).
     share = retransmitted / (sent + retransmitted) if sent >= FEW_SEGMENTS else None
-    return Seen(share, ctx.cite_usage(entity, inside))
+    return CitedValue(share, ctx.cite_usage(entity, inside))
 
 
 def _growth(samples: Sequence[UsageSample], counter: str) -> float:
@@ -491,7 +497,7 @@ def _peer_connects(ctx: Context, node: str) -> Found:
     # This node is not at fault if the peers report that a different node is unreachable.
     share = "peer_reported_failure_share"
     if any((ctx.number(share, other) or 0) >= 0.8 for other in ctx.nodes if other != node):
-        return Seen(0, ctx.cites(share, node))
+        return CitedValue(0, ctx.cites(share, node))
     # Only the side that opens a connection counts it, so client connections are not included.
     return _if_dominant(ctx, node, "tcp_connects", 5)
 
@@ -508,7 +514,7 @@ def _if_dominant(ctx: Context, node: str, counter: str, times: float, clients: f
     counts = {n: max(0.0, _growth(rows, counter) - clients) for n, rows in inside.items()}
     own = counts.pop(node)
     value = (own if own >= times * exact_sum(counts.values()) else 0.0) if inside[node] else None
-    return Seen(value, ctx.cite_usage(node, inside[node]))
+    return CitedValue(value, ctx.cite_usage(node, inside[node]))
 
 
 @_of_each("ports_used", why=NOT_COUNTED)
@@ -545,7 +551,7 @@ def _descriptors_used(ctx: Context, entity: str) -> Found:
         used, allowed = scrape.first(OPEN_FILES), scrape.first(MOST_FILES)
         if used is not None and allowed is not None and allowed.value > 0:
             cites = [ctx.metrics.cite(scrape, point) for point in (used, allowed)]
-            readings.append(Seen(used.value / allowed.value, cites))
+            readings.append(CitedValue(used.value / allowed.value, cites))
     return highest(readings)
 
 
@@ -581,7 +587,7 @@ def _lost(ctx: Context) -> Found:
     if len(lost) > MOST_HOSTS:
         names += f" and {len(lost) - MOST_HOSTS} more"
     cites = [cite for _, _, cite in lost[:MOST_HOSTS]] or [ctx.bundle.cite("manifest.json")]
-    return Seen(names or "none", cites)
+    return CitedValue(names or "none", cites)
 
 
 def _lost_collectors(ctx: Context) -> list[tuple[str, str, Citation]]:
@@ -610,8 +616,8 @@ def _silent(ctx: Context, node: str) -> Found:
         match = SILENT_SINCE.search(error)
         heard = parse_time(match.group(1)) if match and host == home else None
         if heard is not None:
-            return Seen(True, [cite], heard)
-    return Seen(False, [ctx.bundle.cite("manifest.json")])
+            return CitedValue(True, [cite], heard)
+    return CitedValue(False, [ctx.bundle.cite("manifest.json")])
 
 
 @of_run(
@@ -631,5 +637,5 @@ def _clocks(ctx: Context) -> Found:
         pointer = f"/hosts/{-at}/step_s"
         cites = [ctx.bundle.cite("clocks.json", pointer=pointer, value=row["step_s"])]
         host = clean(str(row.get("host")), NAME_MAX) if size else "none"
-        return {"clock_step": Seen(size, cites), "clock_step_host": Seen(host, cites)}
+        return {"clock_step": CitedValue(size, cites), "clock_step_host": CitedValue(host, cites)}
     return {}

@@ -7,7 +7,7 @@ from typing import Any
 
 from wktriage.bundle.readers.usage import SIM
 from wktriage.diagnosis.signals.catalogue import catalogue
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_nodes, of_run
 
 NO_LOG = "no log of this node is in the bundle"
 
@@ -29,7 +29,9 @@ def _lines(texts: list[str], ctx: Context, node: str) -> Found:
     hits = [t for t in logs.matching(*texts) if t.in_window]
     hits.sort(key=lambda t: (t.first_in_window or 0.0, t.key))
     cites = ctx.cite_templates(hits[:3], window=True) or [ctx.bundle.cite(logs.files[0])]
-    return Seen(sum(t.in_window for t in hits), cites, hits[0].first_in_window if hits else None)
+    return CitedValue(
+        sum(t.in_window for t in hits), cites, hits[0].first_in_window if hits else None
+    )
 
 
 for _name, _entry in catalogue().items():
@@ -46,11 +48,11 @@ def _socket_shortage(ctx: Context) -> Found:
         if cites := ctx.cite_templates(logs.matching(error)[:2]) or ctx.cite_status(
             "last_error", *failed[:1]
         ):
-            return Seen(short, cites)
+            return CitedValue(short, cites)
     if not (logs.files or ctx.answered):
-        return Seen(None)
+        return CitedValue(None)
     looked = [ctx.bundle.cite(rel) for rel in logs.files[-1:]]
-    return Seen("none", looked or ctx.cite_status("last_error", *ctx.answered[-1:]))
+    return CitedValue("none", looked or ctx.cite_status("last_error", *ctx.answered[-1:]))
 
 
 @of_nodes("node_panics", cluster="sum", why=NO_LOG)
@@ -59,13 +61,13 @@ def _panics(ctx: Context, node: str) -> Found:
     logs = ctx.logs[node]
     panics = [logs.templates["panic"]] if "panic" in logs.templates else []
     cites = ctx.cite_templates(panics) or [ctx.bundle.cite(rel) for rel in logs.files[-1:]]
-    return Seen(sum(t.count for t in panics), cites)
+    return CitedValue(sum(t.count for t in panics), cites)
 
 
 @of_nodes("node_start_failed", why="the node's logs contain no startup message")
 def _start_failed(ctx: Context, node: str) -> Found:
     if ctx.value("node_last_words", node) not in (None, "none"):
-        return Seen(True, ctx.cites("node_last_words", node))
+        return CitedValue(True, ctx.cites("node_last_words", node))
     logs = ctx.logs[node]
     failed = logs.matching("lifecycle_start_failed", "unknown config env")
     # A node that gave up waiting for a writable cluster is not at fault itself.
@@ -74,7 +76,7 @@ def _start_failed(ctx: Context, node: str) -> Found:
     started = logs.matching("internal.app.started")
     if "panic" in logs.templates and (failed or not started):
         failed.append(logs.templates["panic"])
-    return Seen(bool(failed), ctx.cite_templates(failed[:2] or (started or waited)[:1]))
+    return CitedValue(bool(failed), ctx.cite_templates(failed[:2] or (started or waited)[:1]))
 
 
 def templates(ctx: Context) -> list[dict[str, Any]]:

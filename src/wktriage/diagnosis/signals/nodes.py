@@ -14,9 +14,9 @@ from wktriage.bundle.readers.usage import events as container_events
 from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
 from wktriage.diagnosis.signals.context import (
+    CitedValue,
     Context,
     Found,
-    Seen,
     of_nodes,
     of_run,
     quantile,
@@ -62,7 +62,7 @@ def _count(each: str, ctx: Context) -> Found:
     known = [s for n in ctx.nodes if (s := ctx.signal(each, n)).value is not None]
     holding = [s for s in known if s.value]
     cites = [c for s in holding for c in s.citations[:2]] or [s.citations[0] for s in known]
-    return Seen(len(holding), cites)
+    return CitedValue(len(holding), cites)
 
 
 for _name in ("never_up", "unreachable", "frozen", "restarted"):
@@ -71,16 +71,16 @@ for _name in ("never_up", "unreachable", "frozen", "restarted"):
     )
 
 
-def _event(signs: Iterable[Seen], searched: Sequence[Citation]) -> Seen:
+def _event(signs: Iterable[CitedValue], searched: Sequence[Citation]) -> CitedValue:
     """Combine the signs of an event into a signal that is true since the earliest of them.
 
     If there are no signs, the signal is false and cites the evidence that was searched.
     """
     ordered = sorted(signs, key=lambda s: float("inf") if s.since is None else s.since)
     if not ordered:
-        return Seen(False, searched)
+        return CitedValue(False, searched)
     cites = [c for sign in ordered for c in sign.cites[:2]]
-    return Seen(True, cites, ordered[0].since, ordered[0].not_before)
+    return CitedValue(True, cites, ordered[0].since, ordered[0].not_before)
 
 
 # -- up and reachable -----------------------------------------------------------------------------
@@ -100,8 +100,10 @@ def _cite_probes(ctx: Context, probes: Iterable[Probe]) -> list[Citation]:
 @of_run("nodes_expected", why="the bundle names no node")
 def _expected(ctx: Context) -> Found:
     if ctx.bundle.topology.nodes:
-        return Seen(len(ctx.nodes), [ctx.bundle.cite("topology.json")])
-    return Seen(len(ctx.nodes), [c for n in ctx.nodes for c in ctx.cites("node_never_up", n)[:1]])
+        return CitedValue(len(ctx.nodes), [ctx.bundle.cite("topology.json")])
+    return CitedValue(
+        len(ctx.nodes), [c for n in ctx.nodes for c in ctx.cites("node_never_up", n)[:1]]
+    )
 
 
 @of_nodes("node_never_up", why="there are no scrapes, probes or logs of this node")
@@ -115,12 +117,14 @@ def _never_up(ctx: Context, node: str) -> Found:
     answers = answers or _cite_probes(ctx, [p for p in probes if p.ok][:1])
     answers = answers or ctx.cite_templates(ctx.logs[node].matching("internal.app.started")[:1])
     if answers:
-        return Seen(False, answers)
+        return CitedValue(False, answers)
     # In an older cluster, the log with the start-up message may have been rotated.
     if _attached(ctx) or any(sample.sent for sample in ctx.samples[:1]):
         return "the cluster was running before the collector started"
     failed = [ctx.bundle.cite(rel) for rel in metrics.failed_scrapes(node)[:2]]
-    return Seen(True, failed + _cite_probes(ctx, [p for p in probes if p.kind == "healthz"][-1:]))
+    return CitedValue(
+        True, failed + _cite_probes(ctx, [p for p in probes if p.kind == "healthz"][-1:])
+    )
 
 
 def _attached(ctx: Context) -> bool:
@@ -137,11 +141,11 @@ def _down_throughout(ctx: Context, node: str) -> Found:
     scrapes = [] if probes else [ctx.bundle.cite(rel) for rel in files if ctx.bundle.size(rel)]
     answers = _cite_probes(ctx, [p for p in probes if p.ok][:1])
     if alive := answers or scrapes or ctx.cite_usage(node, running[:1]):
-        return Seen(False, alive)
+        return CitedValue(False, alive)
     if ctx.bundle.scraped_once and not ctx.usage:
         return "the node was only probed after the measurement"
     failed = [ctx.bundle.cite(rel) for rel in ctx.metrics.failed_scrapes(node)[:2]]
-    return Seen(True, _cite_probes(ctx, [*probes[:1], *probes[-1:]]) + failed)
+    return CitedValue(True, _cite_probes(ctx, [*probes[:1], *probes[-1:]]) + failed)
 
 
 @of_nodes("node_absent", why="processes are not recorded")
@@ -155,10 +159,10 @@ def _absent(ctx: Context, node: str) -> Found:
     logs = [f for k in ("app", "compose") if ctx.bundle.size(f := f"logs/{k}/{node}.log")]
     present = ctx.cite_usage(node, seen[:1]) or (never_up.citations if not never_up.value else ())
     if present := present or [ctx.bundle.cite(rel) for rel in logs[:1]]:
-        return Seen(False, present)
+        return CitedValue(False, present)
     recorded = [c for n in ctx.usage for c in ctx.cite_usage(n, ctx.usage[n].samples[:1])]
     known = recorded and never_up.value is True
-    return Seen(True if known else None, [*never_up.citations[:2], *recorded[:2]])
+    return CitedValue(True if known else None, [*never_up.citations[:2], *recorded[:2]])
 
 
 @of_nodes(
@@ -177,8 +181,8 @@ def _unanswered(ctx: Context, node: str) -> Found:
     seconds = sum(end - p.time for p, end in zip(probes, times[1:], strict=True) if not p.ok)
     cites = _cite_probes(ctx, (failed or probes)[:2])
     return {
-        "node_unreachable_seconds": Seen(seconds, cites),
-        "node_unreachable_ratio": Seen(len(failed) / len(probes), cites),
+        "node_unreachable_seconds": CitedValue(seconds, cites),
+        "node_unreachable_ratio": CitedValue(len(failed) / len(probes), cites),
     }
 
 
@@ -186,25 +190,25 @@ def _unanswered(ctx: Context, node: str) -> Found:
 def _unreachable(ctx: Context, node: str) -> Found:
     metrics, probes = ctx.metrics, _probes(ctx, node)
     failed = [p for p in probes if not p.ok]
-    signs: list[Seen] = []
+    signs: list[CitedValue] = []
     # A single failed probe is noise; two in a row, or 5 % of all, are not.
     in_a_row = any(not a.ok and not b.ok for a, b in pairwise(probes))
     start, end = ctx.window or (None, None)
     if failed and (in_a_row or len(failed) >= 0.05 * len(probes)):
         good = [p.time for p in probes if p.ok and p.time < failed[0].time]
         cites = _cite_probes(ctx, failed[:2])
-        signs.append(Seen(True, cites, failed[0].time, good[-1] if good else start))
+        signs.append(CitedValue(True, cites, failed[0].time, good[-1] if good else start))
     before = f"{metrics.file(node, before=True)}.err"
     lost = [ctx.bundle.cite(f) for f in metrics.failed_scrapes(node) if f != before]
     if lost and (failed or not probes):
-        signs.append(Seen(True, lost[:3], end, start))
+        signs.append(CitedValue(True, lost[:3], end, start))
     scraped = metrics.file(node)
     scrapes = [ctx.bundle.cite(scraped)] if ctx.bundle.size(scraped) else []
     last = _cite_probes(ctx, probes[-1:])
     if not last and ctx.bundle.exists(f"{scraped}.err"):
-        at_end = Seen(True, [ctx.bundle.cite(f"{scraped}.err")])
+        at_end = CitedValue(True, [ctx.bundle.cite(f"{scraped}.err")])
     else:
-        at_end = Seen(bool(probes) and not probes[-1].ok, last or lost or scrapes)
+        at_end = CitedValue(bool(probes) and not probes[-1].ok, last or lost or scrapes)
     searched = _cite_probes(ctx, probes[:1]) + (lost or scrapes)[:1]
     return {"node_unreachable": _event(signs, searched), "node_unreachable_at_end": at_end}
 
@@ -216,7 +220,7 @@ def _unreachable(ctx: Context, node: str) -> Found:
 def _healthz(ctx: Context, node: str) -> Found:
     probes = [p for p in _probes(ctx, node) if p.took is not None]
     p99 = quantile([(p.took or 0.0) * 1000 for p in probes if p.ok], 0.99)
-    return Seen(p99, _cite_probes(ctx, probes[:1]))
+    return CitedValue(p99, _cite_probes(ctx, probes[:1]))
 
 
 @of_nodes("node_paused", why=NO_STATES)
@@ -227,7 +231,7 @@ def _paused(ctx: Context, node: str) -> Found:
         return _event(signs[:2], ())
     if paused:
         return _state_seen(ctx, node, states, paused)
-    return Seen(False, ctx.cite_usage(node, states[:1], "state"))
+    return CitedValue(False, ctx.cite_usage(node, states[:1], "state"))
 
 
 def _states(ctx: Context, node: str) -> list[UsageSample]:
@@ -242,7 +246,7 @@ def _states(ctx: Context, node: str) -> list[UsageSample]:
 
 def _state_seen(
     ctx: Context, node: str, states: list[UsageSample], found: list[UsageSample]
-) -> Seen:
+) -> CitedValue:
     """Return a signal that says that a container entered a state, and when.
 
     ``found`` is the subset of ``states`` that shows the state. If the very first sample already
@@ -250,7 +254,7 @@ def _state_seen(
     """
     before = [s.time for s in states if s.time < found[0].time]
     cites = ctx.cite_usage(node, found[:2], "state")
-    return Seen(True, cites, found[0].time, before[-1]) if before else Seen(True, cites)
+    return CitedValue(True, cites, found[0].time, before[-1]) if before else CitedValue(True, cites)
 
 
 @of_nodes("node_standstill_ratio", why="the CPU usage of the nodes was not sampled")
@@ -260,12 +264,14 @@ def _standstill(ctx: Context, node: str) -> Found:
     busy = ctx.bundle.once("busy", lambda: Busy(samples, BUSY_CORES))
     mine = samples[node]
     if not mine or busy.sampled < 2:
-        return Seen(None)
+        return CitedValue(None)
     still = [s for s in mine if (s.cpu_cores or 0.0) < IDLE_CORES and busy.near(node, s.time)]
     if not still:
-        return Seen(0, ctx.cite_usage(node, mine))
+        return CitedValue(0, ctx.cite_usage(node, mine))
     before = [s.time for s in mine if s.time < still[0].time] or [(ctx.span or (0.0,))[0]]
-    return Seen(len(still) / len(mine), ctx.cite_usage(node, still), still[0].time, before[-1])
+    return CitedValue(
+        len(still) / len(mine), ctx.cite_usage(node, still), still[0].time, before[-1]
+    )
 
 
 @of_nodes("node_frozen", why="no probe, container state or CPU sample of the node is recorded")
@@ -285,7 +291,7 @@ def _frozen(ctx: Context, node: str) -> Found:
         good = [p.time for p in probes if p.ok and (p.took or 0) < PROBE_STALLED_S]
         before = [time for time in good if time < stalled[0].time]
         cites = _cite_probes(ctx, stalled[:2])
-        signs.append(Seen(True, cites, stalled[0].time, before[-1] if before else None))
+        signs.append(CitedValue(True, cites, stalled[0].time, before[-1] if before else None))
     searched = [*_cite_probes(ctx, probes[:1]), *paused.cites[:1], *standstill.cites[:1]]
     return _event(signs, searched)
 
@@ -317,7 +323,9 @@ def _gone(ctx: Context, node: str) -> Found:
         if sample.oom_killed
         and (sample.state in GONE_STATES or (sample.started_at, True) not in before)
     ][:1]
-    out_of_memory = [Seen(True, ctx.cite_usage(node, [s], "oom_killed"), s.time) for s in killed]
+    out_of_memory = [
+        CitedValue(True, ctx.cite_usage(node, [s], "oom_killed"), s.time) for s in killed
+    ]
     out_of_memory += _signs(ctx, _events_after_window(ctx, node) + ctx.events(node), "oom")
     return {
         "node_exited": _event(exits + _signs(ctx, ctx.events(node), "die"), searched),
@@ -331,7 +339,7 @@ def _exited_after(ctx: Context, node: str) -> Found:
     states = [s for s in ctx.usage_of(node) if s.state is not None]
     signs = _signs(ctx, _events_after_window(ctx, node), "die")
     if states and states[-1].state in GONE_STATES and not ctx.value("node_exited", node):
-        signs.append(Seen(True, ctx.cite_usage(node, states[-1:], "state"), states[-1].time))
+        signs.append(CitedValue(True, ctx.cite_usage(node, states[-1:], "state"), states[-1].time))
     return _event(signs if ctx.window else [], ctx.cite_usage(node, states[-1:], "state"))
 
 
@@ -343,33 +351,36 @@ def _events_after_window(ctx: Context, node: str) -> list[Row]:
 @of_nodes("node_stopped_at_end", why=NO_STATES)
 def _stopped_at_end(ctx: Context, node: str) -> Found:
     last = _states(ctx, node)[-1:]
-    return Seen(any(s.state in GONE_STATES for s in last), ctx.cite_usage(node, last, "state"))
+    return CitedValue(
+        any(s.state in GONE_STATES for s in last), ctx.cite_usage(node, last, "state")
+    )
 
 
-def _signs(ctx: Context, events: Iterable[Row], action: str) -> list[Seen]:
+def _signs(ctx: Context, events: Iterable[Row], action: str) -> list[CitedValue]:
     """Return a dated sign for each of the container events that has this action."""
     chosen = (event for event in events if event.data.get("action") == action)
     return [
-        Seen(True, [ctx.cite_row("events.jsonl", e, "/action")], e.time, e.time) for e in chosen
+        CitedValue(True, [ctx.cite_row("events.jsonl", e, "/action")], e.time, e.time)
+        for e in chosen
     ]
 
 
-def _vanished(ctx: Context, node: str) -> Seen:
+def _vanished(ctx: Context, node: str) -> CitedValue:
     """Return whether a container disappeared from docker stats, which lists only running ones."""
     usage = ctx.usage.get(node)
     if usage is None or usage.file != "docker-stats.jsonl" or ctx.span is None:
-        return Seen(None)
+        return CitedValue(None)
     mine = usage.within(*ctx.span)
     cites = ctx.cite_usage(node, mine[-1:])
     last = mine[-1].time if mine else ctx.span[0]
     listed = ctx.bundle.once("listed", lambda: _listed(ctx))
     if not listed or not set(ctx.usage) - {node}:
-        return Seen(None)
+        return CitedValue(None)
     newest = listed[-1]
     if newest.time - last <= GONE_S:
-        return Seen(False, cites)
+        return CitedValue(False, cites)
     since = listed[bisect_right(listed, last + 1.0, key=lambda s: s.time)].time
-    return Seen(True, [*cites, ctx.bundle.cite(usage.file, line=newest.line)], since, last)
+    return CitedValue(True, [*cites, ctx.bundle.cite(usage.file, line=newest.line)], since, last)
 
 
 def _listed(ctx: Context) -> list[UsageSample]:
@@ -386,7 +397,7 @@ def _listed(ctx: Context) -> list[UsageSample]:
 def _restarted(ctx: Context, node: str) -> Found:
     """Return whether a node started in the window, from its scrapes, container and log."""
     scraped = [
-        Seen(True, [ctx.metrics.cite(scrape, point)], point.value, point.value)
+        CitedValue(True, [ctx.metrics.cite(scrape, point)], point.value, point.value)
         for scrape in ctx.metrics.scrapes(node, STARTED)
         if (point := scrape.first(STARTED)) is not None
     ]
@@ -407,25 +418,25 @@ def _restarted(ctx: Context, node: str) -> Found:
         if old.started_at != new.started_at and within(ctx.window, new.time):
             started = parse_time(new.started_at)
             cites = ctx.cite_usage(node, [old, new], "started_at")
-            sampled.append(Seen(True, cites, started or new.time, started or old.time))
+            sampled.append(CitedValue(True, cites, started or new.time, started or old.time))
     searched = [c for seen in scraped[:1] for c in seen.cites]
     searched += ctx.cite_usage(node, samples[:1], "started_at")
     logged = []
     for time, file, line in ctx.log_starts(node):
         cites = [ctx.bundle.cite(file, line=line)]
         if start < time <= end:
-            logged.append(Seen(True, cites, time, time))
+            logged.append(CitedValue(True, cites, time, time))
         searched = searched or cites
     events = _signs(ctx, ctx.events(node), "start") if ctx.window else []
     sources = (signs, sampled, logged, events)
     restarted = _event([sign for source in sources for sign in source], searched)
     # Each source can miss a start.
     most = max(map(_distinct, sources), key=len)
-    restarts = Seen(len(most), [sign.cites[-1] for sign in most] or searched)
+    restarts = CitedValue(len(most), [sign.cites[-1] for sign in most] or searched)
     return {"node_restarted": restarted, "node_restarts": restarts}
 
 
-def _distinct(starts: Sequence[Seen]) -> list[Seen]:
+def _distinct(starts: Sequence[CitedValue]) -> list[CitedValue]:
     """Remove duplicate observations of the same process start.
 
     Times within one second count as equal, because the reported start time varies between scrapes.
@@ -448,11 +459,11 @@ def _first_starts(ctx: Context) -> dict[str, tuple[float, Citation]]:
 def _recent_start(ctx: Context, node: str) -> Found:
     starts = ctx.bundle.once("first starts", lambda: _first_starts(ctx))
     if node not in starts or ctx.window is None:
-        return Seen(None)
+        return CitedValue(None)
     started, cite = starts[node]
     age = ctx.window[0] - started
     # A recent start is normal for a cluster that wktriage started for this run.
-    return Seen(age if _attached(ctx) and 0 < age <= RECENT_S else 0, [cite])
+    return CitedValue(age if _attached(ctx) and 0 < age <= RECENT_S else 0, [cite])
 
 
 @of_nodes("node_restarted_before", why="the start time of the process was not recorded")
@@ -464,11 +475,11 @@ def _restarted_before(ctx: Context, node: str) -> Found:
     """
     recent = ctx.seen("node_recent_start", node)
     if not recent.value:
-        return Seen(False, recent.cites)
+        return CitedValue(False, recent.cites)
     starts = ctx.bundle.once("first starts", lambda: _first_starts(ctx))
     started = starts[node][0]
     answered = [p for p in ctx.health.get(node, []) if p.ok and p.time < started - 1]
     older = [cite for time, cite in starts.values() if time < started - TOGETHER_S]
     earlier = _cite_probes(ctx, answered[-1:]) or older[:1]
-    signs = [Seen(True, [*recent.cites, *earlier], started, started)] if earlier else []
+    signs = [CitedValue(True, [*recent.cites, *earlier], started, started)] if earlier else []
     return _event(signs, recent.cites)

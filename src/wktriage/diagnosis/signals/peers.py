@@ -11,9 +11,9 @@ from wktriage.bundle.readers.prom import Scrape
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.context import (
     CITE_MAX,
+    CitedValue,
     Context,
     Found,
-    Seen,
     of_nodes,
     peer_values,
     ratio,
@@ -111,11 +111,11 @@ def _blamed(ctx: Context, node: str) -> Found:
     start = ctx.window[0] if ctx.window and mine.first is not None else None
     times = (mine.first, start) if mine.serious else ()
     return {
-        "peers_reporting_failures": Seen(len(mine.serious), named, *times),
-        "peer_reported_failure_share": Seen(ratio(mine.all, everything) or 0, named),
-        "link_failure_suspected": Seen(node in _link(of), named),
-        "push_errors_to": Seen(mine.pushes, pushed),
-        "push_error_share_to": Seen(ratio(mine.pushes, pushes) or 0, pushed),
+        "peers_reporting_failures": CitedValue(len(mine.serious), named, *times),
+        "peer_reported_failure_share": CitedValue(ratio(mine.all, everything) or 0, named),
+        "link_failure_suspected": CitedValue(node in _link(of), named),
+        "push_errors_to": CitedValue(mine.pushes, pushed),
+        "push_error_share_to": CitedValue(ratio(mine.pushes, pushes) or 0, pushed),
     }
 
 
@@ -138,10 +138,10 @@ def _link(of: dict[str, _FailureReports]) -> tuple[str, ...]:
 def _answered_by_others(ctx: Context, node: str) -> Found:
     """Count the scrapes that another node answered, which happens if two hosts share an address."""
     if ctx.metrics.before(node) is None:
-        return Seen(None)
+        return CitedValue(None)
     misdirected = ctx.metrics.misdirected(node)
     files = misdirected or [ctx.metrics.file(node, before=True)]
-    return Seen(len(misdirected), [ctx.bundle.cite(rel) for rel in files[:CITE_MAX]])
+    return CitedValue(len(misdirected), [ctx.bundle.cite(rel) for rel in files[:CITE_MAX]])
 
 
 # -- calls between nodes --------------------------------------------------------------------------
@@ -161,13 +161,13 @@ def _pushes_to(ctx: Context, node: str) -> Found:
             pooled += pushed
             if len(cites) < CITE_MAX:
                 cites += ctx.metrics.cite_histogram(peer, PUSH_TIME, labels)
-    return Seen(pooled.mean, cites)
+    return CitedValue(pooled.mean, cites)
 
 
 # -- connections of clients -----------------------------------------------------------------------
 
 
-def _active(ctx: Context, scrape: Scrape | None) -> Seen | None:
+def _active(ctx: Context, scrape: Scrape | None) -> CitedValue | None:
     """Return the number of active client connections in a scrape.
 
     The server's metric is needed because the simulator does not report lost connections.
@@ -175,29 +175,29 @@ def _active(ctx: Context, scrape: Scrape | None) -> Seen | None:
     points = scrape.points(ACTIVE) if scrape is not None else []
     if scrape is None or not points:
         return None
-    return Seen(sum(p.value for p in points), [ctx.metrics.cite(scrape, points[0])])
+    return CitedValue(sum(p.value for p in points), [ctx.metrics.cite(scrape, points[0])])
 
 
-def _at_start(ctx: Context, node: str) -> Seen | None:
+def _at_start(ctx: Context, node: str) -> CitedValue | None:
     if ctx.bundle.scraped_once:
         return _opened(ctx, node)
     series = ctx.metrics.series(node)
     return _active(ctx, ctx.metrics.before(node) or (series[0][1] if series else None))
 
 
-def _opened(ctx: Context, node: str) -> Seen | None:
+def _opened(ctx: Context, node: str) -> CitedValue | None:
     """Return how many connections a node has accepted, capped at its share of this run's users."""
     scrape, users = ctx.metrics.after(node), number(ctx.asked("total_users", "users"))
     if scrape is None or not users or not (points := scrape.points(OPENED, event="open")):
         return None
     opened = min(sum(point.value for point in points), users // len(ctx.nodes))
-    return Seen(opened, [ctx.metrics.cite(scrape, points[0])])
+    return CitedValue(opened, [ctx.metrics.cite(scrape, points[0])])
 
 
 @of_nodes("connections_after", cluster="sum", why="the final scrape is missing")
 def _after(ctx: Context, node: str) -> Found:
     last = _active(ctx, ctx.metrics.after(node))
-    return last if last is not None and _at_start(ctx, node) else Seen(None)
+    return last if last is not None and _at_start(ctx, node) else CitedValue(None)
 
 
 @of_nodes("connections_lost", cluster="sum", why="the initial or the final scrape is missing")
@@ -209,7 +209,7 @@ def _lost(ctx: Context, node: str) -> Found:
     readings = [(time, now) for time, s in timed if (now := _active(ctx, s)) is not None]
     opening = _at_start(ctx, node)
     if opening is None or not readings:
-        return Seen(None)
+        return CitedValue(None)
     before = opening.amount
     lowest = min((now for _, now in readings), key=lambda now: now.amount)
     lost = max(0.0, before - lowest.amount)
@@ -221,13 +221,13 @@ def _lost(ctx: Context, node: str) -> Found:
         for template in [t for t in logged if t.first_in_window is not None][:1]:
             cites += ctx.cite_templates([template], window=True)
             since = min(since or float("inf"), template.first_in_window or 0.0)
-    return Seen(lost, cites, since, not_before)
+    return CitedValue(lost, cites, since, not_before)
 
 
 @of_nodes("connections_lost_ratio", why="the initial or the final scrape is missing")
 def _lost_share(ctx: Context, node: str) -> Found:
-    lost, opening = ctx.seen("connections_lost", node), _at_start(ctx, node) or Seen(None)
-    return Seen(ratio(number(lost.value), number(opening.value)), lost.cites)
+    lost, opening = ctx.seen("connections_lost", node), _at_start(ctx, node) or CitedValue(None)
+    return CitedValue(ratio(number(lost.value), number(opening.value)), lost.cites)
 
 
 @of_nodes(
@@ -236,7 +236,7 @@ def _lost_share(ctx: Context, node: str) -> Found:
 )
 def _missing(ctx: Context, node: str) -> Found:
     values, cites = ctx.bundle.once("missing", lambda: _sends_missing(ctx))
-    return Seen(values.get(node), cites)
+    return CitedValue(values.get(node), cites)
 
 
 def _sends_missing(ctx: Context) -> tuple[dict[str, float], list[Citation]]:

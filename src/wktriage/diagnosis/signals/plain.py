@@ -9,9 +9,9 @@ from wktriage.bundle.readers.prom import EMPTY, Histogram, Point, Scrape
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals.catalogue import MetricSource, catalogue, sources
 from wktriage.diagnosis.signals.context import (
+    CitedValue,
     Context,
     Found,
-    Seen,
     of_known,
     of_nodes,
     of_run,
@@ -48,7 +48,7 @@ def _histogram(source: MetricSource, ctx: Context, node: str = "") -> Found:
     if pooled.lacks_buckets or waits.lacks_buckets:
         why = "the buckets of the histogram are missing"
     value = figure(source.value, pooled, waits)
-    return why if value is None else Seen(value, cites)
+    return why if value is None else CitedValue(value, cites)
 
 
 def figure(value: str, observed: Histogram, waited: Histogram) -> float | None:
@@ -79,8 +79,8 @@ def _growth(source: MetricSource, ctx: Context, node: str) -> Found:
         return grown
     cites = ctx.metrics.cite_counter(node, source.family, grown[1])
     if source.plus and (added := ctx.number(source.plus, node)):
-        return Seen(grown[0] + added, [*ctx.cites(source.plus, node), *cites])
-    return Seen(grown[0], cites)
+        return CitedValue(grown[0] + added, [*ctx.cites(source.plus, node), *cites])
+    return CitedValue(grown[0], cites)
 
 
 def _counted(source: MetricSource, ctx: Context, node: str) -> Found:
@@ -96,15 +96,15 @@ def _counted(source: MetricSource, ctx: Context, node: str) -> Found:
         if growth > 0 and point.name.endswith("_count") and source.takes(point.labels)
     ]
     cites = [cite for _, cite in grown] or [ctx.bundle.cite(ends[1].file)]
-    return Seen(exact_sum(growth for growth, _ in grown), cites)
+    return CitedValue(exact_sum(growth for growth, _ in grown), cites)
 
 
 def _counter(source: MetricSource, ctx: Context, node: str) -> Found:
     """Return the growth of a counter, in total or per message."""
     found = (_counted if source.value == "counted" else _growth)(source, ctx, node)
-    if isinstance(found, Seen) and source.per_message:
+    if isinstance(found, CitedValue) and source.per_message:
         messages = ctx.bundle.once("acknowledged", lambda: _acknowledged(ctx))
-        return Seen(ratio(number(found.value), messages), found.cites)
+        return CitedValue(ratio(number(found.value), messages), found.cites)
     return found
 
 
@@ -140,7 +140,7 @@ def _gauge(source: MetricSource, ctx: Context, node: str) -> Found:
     if not readings:
         return f"no scrape of {node} has {source.family}"
     value, points, scrape = max(readings, key=lambda reading: reading[0])
-    return Seen(value, [ctx.metrics.cite(scrape, point) for point in points])
+    return CitedValue(value, [ctx.metrics.cite(scrape, point) for point in points])
 
 
 def _reading(scrape: Scrape, source: MetricSource) -> tuple[float, list[Point]] | None:
@@ -159,14 +159,14 @@ def _share(name: str, parts: tuple[str, str], ctx: Context, node: str | None = N
     value = ratio(*(ctx.number(part, node) for part in parts))
     if value is not None and catalogue()[name]["unit"] == "share":
         value = min(1.0, value)
-    return Seen(value, [c for part in parts for c in ctx.cites(part, node)[:3]])
+    return CitedValue(value, [c for part in parts for c in ctx.cites(part, node)[:3]])
 
 
 def _versus(of: str, best: bool, ctx: Context, node: str) -> Found:
     """Return the ratio of a node's signal to the median (or best) of its peers."""
     known = {n: value for n in ctx.nodes if (value := ctx.number(of, n)) is not None}
     cites = [c for n in known for c in ctx.cites(of, n)[:2]]
-    return Seen(ratio(known.get(node), peer_values(known, best=best).get(node)), cites)
+    return CitedValue(ratio(known.get(node), peer_values(known, best=best).get(node)), cites)
 
 
 _METRICS = {"growth": _counter, "counted": _counter, "highest": _gauge, "last": _gauge}

@@ -11,9 +11,9 @@ from wktriage.bundle.readers.prom import Histogram, Point, Scrape
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals import metrics
 from wktriage.diagnosis.signals.context import (
+    CitedValue,
     Context,
     Found,
-    Seen,
     highest,
     of_nodes,
     of_run,
@@ -48,8 +48,8 @@ def _refused(ctx: Context, node: str) -> Found:
     if isinstance(grown, str):
         return grown
     if not grown[0]:
-        return Seen(0, [ctx.bundle.cite(ctx.metrics.file(node))])
-    return Seen(grown[0], ctx.metrics.cite_counter(node, metrics.ADMISSIONS, grown[1]))
+        return CitedValue(0, [ctx.bundle.cite(ctx.metrics.file(node))])
+    return CitedValue(grown[0], ctx.metrics.cite_counter(node, metrics.ADMISSIONS, grown[1]))
 
 
 @of_nodes("sendack_error_class", why=NOT_SCRAPED)
@@ -57,7 +57,7 @@ def _error_class(ctx: Context, node: str) -> Found:
     answers = ctx.metrics.growth_by(node, metrics.SENDACKS, "class")
     answers["queue full"] = ctx.number("sends_refused", node) or 0.0
     failed = sorted((-count, kind) for kind, count in answers.items() if count and kind != "none")
-    return Seen(failed[0][1] if failed else "none", ctx.cites("sendack_errors", node))
+    return CitedValue(failed[0][1] if failed else "none", ctx.cites("sendack_errors", node))
 
 
 # -- followers ------------------------------------------------------------------------------------
@@ -98,7 +98,7 @@ def _quorum_wait(ctx: Context, node: str = "") -> Found:
     seconds = exact_sum(seconds for seconds, _, _ in waits)
     count = exact_sum(count for _, count, _ in waits)
     cites = [c for _, _, cites in waits for c in (cites if node else cites[:2])]
-    return Seen(ratio(seconds, count), cites)
+    return CitedValue(ratio(seconds, count), cites)
 
 
 # -- pools of workers -----------------------------------------------------------------------------
@@ -106,15 +106,15 @@ def _quorum_wait(ctx: Context, node: str = "") -> Found:
 
 def _utilization(
     ctx: Context, node: str, workers: Point, family: str, labels: metrics.Labels
-) -> Seen:
+) -> CitedValue:
     """Return a worker pool's utilization: task seconds divided by available worker seconds."""
     seconds = ctx.metrics.seconds(node)
     worked = ctx.metrics.histogram(node, family, labels)
     after = ctx.metrics.after(node)
     if isinstance(worked, str) or after is None or not workers.value > 0 or not seconds:
-        return Seen(None)
+        return CitedValue(None)
     cites = [ctx.metrics.cite(after, workers), *ctx.metrics.cite_histogram(node, family, labels)]
-    return Seen(worked.total / (seconds * workers.value), cites)
+    return CitedValue(worked.total / (seconds * workers.value), cites)
 
 
 @of_nodes("worker_saturation", "effect_pool_busy", cluster="max", why=NOT_SCRAPED)
@@ -145,7 +145,7 @@ def _appends(ctx: Context, node: str) -> Found:
     """Return how many appends per second a node handles as leader."""
     tasks = _observed(ctx, node, metrics.POOL_TASK, STORE_WORKERS)
     cites = ctx.metrics.cite_histogram(node, metrics.POOL_TASK, STORE_WORKERS)
-    return Seen(ratio(tasks.count or None, ctx.metrics.seconds(node)), cites)
+    return CitedValue(ratio(tasks.count or None, ctx.metrics.seconds(node)), cites)
 
 
 @of_nodes("store_task_mean", "store_workers", "store_workers_busy", cluster="max", why=NOT_SCRAPED)
@@ -155,9 +155,11 @@ def _store_workers(ctx: Context, node: str) -> Found:
     if after is None or not tasks.count or ctx.window is None:
         return {}
     cites = ctx.metrics.cite_histogram(node, metrics.POOL_TASK, STORE_WORKERS)
-    found = {"store_task_mean": Seen(tasks.mean, cites)}
+    found = {"store_task_mean": CitedValue(tasks.mean, cites)}
     for workers in after.points(metrics.POOL_WORKERS, **STORE_WORKERS)[:1]:
-        found["store_workers"] = Seen(workers.value, [ctx.metrics.cite(after, workers), *cites])
+        found["store_workers"] = CitedValue(
+            workers.value, [ctx.metrics.cite(after, workers), *cites]
+        )
         found["store_workers_busy"] = _utilization(
             ctx, node, workers, metrics.POOL_TASK, STORE_WORKERS
         )
@@ -172,19 +174,19 @@ def _delivery_delay(ctx: Context, node: str) -> Found:
     batches = ctx.metrics.histogram(node, metrics.DELIVERY, {})
     queued = ctx.metrics.levels(node, metrics.DELIVERY_QUEUE)
     if isinstance(batches, str) or not ctx.window or not queued:
-        return Seen(None)
+        return CitedValue(None)
     # Messages also queue before they are passed to delivery, which adds to their latency.
     before_handover = ctx.metrics.levels(node, metrics.WRITER_ITEMS)
     queued = [a + b for a, b in zip_longest(queued, before_handover, fillvalue=0.0)]
     if not (batches.count or min(queued)):
-        return Seen(None)
+        return CitedValue(None)
     seconds = ctx.window[1] - ctx.window[0]
     # A queue that does not move at all has waited for the whole window.
     wait = seconds * min(1.0, exact_sum(queued) / len(queued) / max(batches.count, 1))
     if account := read_deliveries(ctx.bundle, ctx).account:
         wait += account.write_delays.get(node, 0.0)
     cites = ctx.cites("delivery_batch_mean", node)[:2] + ctx.cites("delivery_backlog", node)
-    return Seen(wait + (batches.mean or 0.0), cites)
+    return CitedValue(wait + (batches.mean or 0.0), cites)
 
 
 @of_run("traced_delivery_time", why="the execution traces are missing, or have too few deliveries")
@@ -192,8 +194,10 @@ def _traced_delivery_time(ctx: Context) -> Found:
     traced = message_paths.traced(ctx.bundle)
     costs = traced.costs.get("delivery")
     if costs is None or costs.messages < path_costs.LEAST_MESSAGES:
-        return Seen(None)
-    return Seen(costs.typical.latency.mean, [ctx.bundle.cite(f) for f in traced.files.values()])
+        return CitedValue(None)
+    return CitedValue(
+        costs.typical.latency.mean, [ctx.bundle.cite(f) for f in traced.files.values()]
+    )
 
 
 @of_nodes("deliveries_unacknowledged_ratio", cluster="max", why=NOT_SCRAPED)
@@ -201,9 +205,9 @@ def _unacknowledged(ctx: Context, node: str) -> Found:
     delivered = ctx.metrics.increase(node, metrics.DELIVERED)
     waiting = ctx.metrics.levels(node, metrics.UNACKNOWLEDGED)
     if isinstance(delivered, str) or not delivered[0] or not waiting:
-        return Seen(None)
+        return CitedValue(None)
     cites = ctx.metrics.cite_counter(node, metrics.UNACKNOWLEDGED, [])
-    return Seen(min(1.0, min(waiting[-2:]) / delivered[0]), cites)
+    return CitedValue(min(1.0, min(waiting[-2:]) / delivered[0]), cites)
 
 
 # -- channels that are created --------------------------------------------------------------------
@@ -220,7 +224,7 @@ def _created_ratio(ctx: Context) -> Found:
     if not channels:
         found = (ctx.metrics.histogram(node, metrics.SEND, SENDS) for node in ctx.nodes)
         channels = exact_sum(sends.count for sends in found if not isinstance(sends, str))
-    return Seen(ratio(created, channels), ctx.cites("channel_metadata_created"))
+    return CitedValue(ratio(created, channels), ctx.cites("channel_metadata_created"))
 
 
 @of_nodes("channel_create_mean", why=NOT_SCRAPED)
@@ -239,7 +243,7 @@ def _creation_mean(ctx: Context, node: str = "") -> Found:
             sent.append(sends.count)
             here = ctx.metrics.cite_histogram(name, metrics.APPEND_STAGE, CREATIONS)
             cites += here if node else here[:2]
-    return Seen(ratio(exact_sum(spent), exact_sum(sent)), cites)
+    return CitedValue(ratio(exact_sum(spent), exact_sum(sent)), cites)
 
 
 # -- Go's garbage collector -----------------------------------------------------------------------
@@ -260,7 +264,7 @@ def _headroom(ctx: Context, node: str) -> Found:
         return f"{ends[1].file} does not have the garbage collector's counters"
     cycles = count.value - (earlier.value if earlier is not None else 0.0)
     value = ratio(allocated[0] / cycles, heap.value) if cycles >= LEAST_COLLECTIONS else None
-    return Seen(value, [ctx.metrics.cite(ends[1], point) for point in (count, heap)])
+    return CitedValue(value, [ctx.metrics.cite(ends[1], point) for point in (count, heap)])
 
 
 def _collections(scrape: Scrape | None) -> Point | None:
@@ -273,6 +277,6 @@ def _collecting(ctx: Context, node: str) -> Found:
     """Return the garbage collector's share of the node's CPU time, from the CPU profile."""
     cpu = profiles.read(ctx.bundle)[node].cpu
     if cpu is None:
-        return Seen(None)
+        return CitedValue(None)
     collecting = consumers.collecting(cpu.profile.stacks, with_allocating=True)
-    return Seen(ratio(collecting, cpu.profile.total), [ctx.bundle.cite(cpu.files[0])])
+    return CitedValue(ratio(collecting, cpu.profile.total), [ctx.bundle.cite(cpu.files[0])])

@@ -14,7 +14,7 @@ from wktriage.bundle.readers import usage
 from wktriage.bundle.readers.usage import SIM
 from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_nodes, of_run
 from wktriage.diagnosis.text import clean
 
 NODE_ENV = "node_env"
@@ -66,31 +66,33 @@ def _of_simulator(ctx: Context) -> Found:
     return {"sim_last_words": words, "sim_last_words_about": about}
 
 
-def _explain(ctx: Context, name: str, config: str) -> tuple[Seen, Seen]:
+def _explain(ctx: Context, name: str, config: str) -> tuple[CitedValue, CitedValue]:
     """Return a process's exit message and related setting, or "none" without a crash loop."""
     began = ctx.document("window.json", "/start")[1]
     if began or ctx.value("sim_ever_running"):
-        return (Seen("none", began or ctx.cites("sim_ever_running")),) * 2
+        return (CitedValue("none", began or ctx.cites("sim_ever_running")),) * 2
     samples = ctx.usage_of(name)
     counted = [sample for sample in samples if sample.restart_count is not None]
     if not counted:
-        return Seen(None), Seen(None)
+        return CitedValue(None), CitedValue(None)
     restarts = ctx.cite_usage(name, counted[-1:], "restart_count")
     if not _is_crash_loop(samples):
-        return (Seen("none", restarts),) * 2
+        return (CitedValue("none", restarts),) * 2
     log = f"logs/compose/{name}.log"
     line, status = _exit_message(ctx, name, log)
     log_cites = [ctx.bundle.cite(log, line=line.number, excerpt=line.text)] if line else []
     text = _GO_TIME.sub("", clean(line.text, 2000)) if line else ""
     if WAITED in text:
-        return (Seen("none", log_cites),) * 2
+        return (CitedValue("none", log_cites),) * 2
     about, cites = _related_setting(ctx, name, config, text)
     words = (
         _quoted(text, status)
         if ctx.bundle.exists(log)
         else "the output of the process was not collected"
     )
-    return Seen(words, log_cites + restarts), Seen(about, cites or log_cites or restarts)
+    return CitedValue(words, log_cites + restarts), CitedValue(
+        about, cites or log_cites or restarts
+    )
 
 
 def _is_crash_loop(samples: list[usage.UsageSample]) -> bool:

@@ -13,7 +13,7 @@ from wktriage.bundle.readers.usage import SIM
 from wktriage.core.durations import parse_duration, parse_rate
 from wktriage.core.model import Citation
 from wktriage.diagnosis.signals import client
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, ratio, within
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_run, ratio, within
 from wktriage.diagnosis.signals.deliveries import LOST, REPEATED
 from wktriage.diagnosis.signals.verification import ANOMALIES, OVER_LIMIT
 from wktriage.diagnosis.text import clean
@@ -157,7 +157,7 @@ def _cite(ctx: Context, field: str, of: Sequence[CounterStep]) -> list[Citation]
 def _workload_ran(ctx: Context) -> Found:
     sent = next((s for s in ctx.answered if s.state == "running" and s.sent > 0), None)
     last = [sent] if sent is not None else (ctx.answered or ctx.samples)[-1:]
-    return Seen(sent is not None, ctx.cite_status("messages_sent", *last))
+    return CitedValue(sent is not None, ctx.cite_status("messages_sent", *last))
 
 
 @of_run("offered_rate", why="the workload is not recorded")
@@ -171,7 +171,7 @@ def _offered_rate(ctx: Context) -> Found:
         if channels is None or (rate is None and channels > 0):
             return "the workload is not recorded"
         offered += (rate or 0.0) * max(channels, 0.0)
-    return Seen(offered or None, _cite_workload(ctx, *fields))
+    return CitedValue(offered or None, _cite_workload(ctx, *fields))
 
 
 @of_run("counter_intervals", "publication_coverage", why="the run has no measured window")
@@ -184,13 +184,15 @@ def _publications(ctx: Context) -> Found:
     counted = _steps(ctx)
     if not counted or ctx.window is None:
         cites = ctx.cite_status("messages_sent", *ctx.samples[-1:])
-        return {name: Seen(0, cites) for name in ("counter_intervals", "publication_coverage")}
+        return {
+            name: CitedValue(0, cites) for name in ("counter_intervals", "publication_coverage")
+        }
     seen = _seconds([s for s in counted if s.seconds <= COUNTERS_STALLED_S]) + PUBLISHED_S
     covered = min(1.0, seen / max(ctx.window[1] - ctx.window[0], 1.0))
     cites = _cite(ctx, "messages_sent", counted)
     return {
-        "counter_intervals": Seen(len(counted), cites),
-        "publication_coverage": Seen(covered, cites),
+        "counter_intervals": CitedValue(len(counted), cites),
+        "publication_coverage": CitedValue(covered, cites),
     }
 
 
@@ -203,9 +205,9 @@ def _rates(ctx: Context) -> Found:
     attempted = sent + sum(s.send_errors for s in counted)
     cites = _cite(ctx, "messages_sent", counted)
     return {
-        "messages_sent": Seen(sent, cites),
-        "sent_rate": Seen(ratio(sent, seconds), cites),
-        "attempted_rate": Seen(
+        "messages_sent": CitedValue(sent, cites),
+        "sent_rate": CitedValue(ratio(sent, seconds), cites),
+        "attempted_rate": CitedValue(
             ratio(attempted, seconds), cites + _cite(ctx, "send_errors", counted)
         ),
     }
@@ -237,24 +239,26 @@ def _against_offer(ctx: Context) -> Found:
     unsent = sum(_unsent_due_to_failures(s, offer) for s in counted)
     failed = [c for name in ERRORS for c in ctx.cite_status(name, counted[-1].last)]
     found = {
-        "achieved_rate_ratio": Seen(_share_of(offer, sent, seconds), basis),
-        "attempted_rate_ratio": Seen(_share_of(offer, attempted, seconds), basis),
-        "worst_achieved_rate_ratio": Seen(
+        "achieved_rate_ratio": CitedValue(_share_of(offer, sent, seconds), basis),
+        "attempted_rate_ratio": CitedValue(_share_of(offer, attempted, seconds), basis),
+        "worst_achieved_rate_ratio": CitedValue(
             _share_of(offer, worst.sent, worst.seconds),
             _cite(ctx, "messages_sent", [worst]),
             worst.last.time,
             worst.first.time,
         ),
-        "intervals_below_offer_ratio": Seen(
+        "intervals_below_offer_ratio": CitedValue(
             _seconds(short) / seconds, _cite(ctx, "messages_sent", short[:1]) or ends, *began
         ),
-        "unsent_beside_failures_ratio": Seen(unsent / (offer * seconds), [*ends, *failed, *basis]),
+        "unsent_beside_failures_ratio": CitedValue(
+            unsent / (offer * seconds), [*ends, *failed, *basis]
+        ),
     }
     if third := len(counted) // 3:
         tail = counted[-third:]
         share = _share_of(offer, exact_sum(s.sent for s in tail), _seconds(tail))
         met = share >= OFFER_MET_SHARE and not any(s.failed for s in tail)
-        found["tail_meets_offer"] = Seen(met, _cite(ctx, "messages_sent", tail))
+        found["tail_meets_offer"] = CitedValue(met, _cite(ctx, "messages_sent", tail))
     return found
 
 
@@ -298,16 +302,16 @@ def _errors(ctx: Context) -> Found:
             since, more = _failure_start(ctx, name, step)
             times, cites = (since, step.first.time), cites + more
         total = sum(getattr(s, name) for s in counted)
-        found[name] = Seen(total, cites, *times)
+        found[name] = CitedValue(total, cites, *times)
         share = ratio(total, sent + total)
         both = [*cites[:2], *ctx.cite_status("messages_sent", *ends)]
-        found[name.replace("errors", "error_ratio")] = Seen(share, both, *times)
+        found[name.replace("errors", "error_ratio")] = CitedValue(share, both, *times)
     if client.reports_at_end(counted[-1].last):
         # This load generator only reports failed receives at the end of the run.
         failed = client.measured(ctx, "recv_errors")
         count = number(failed.value)
         found["recv_errors"] = failed
-        found["recv_error_ratio"] = Seen(ratio(count, sent + (count or 0.0)), failed.cites)
+        found["recv_error_ratio"] = CitedValue(ratio(count, sent + (count or 0.0)), failed.cites)
     return found
 
 
@@ -341,8 +345,8 @@ def _errors_before(ctx: Context) -> Found:
         for first in [s for s in same_run if s.state == "running"][:1]:
             failed = last.send_errors + last.recv_errors
             cites = [c for name in ERRORS for c in ctx.cite_status(name, last)]
-            return Seen(failed, cites, *((last.time, first.time) if failed else ()))
-    return Seen(None)
+            return CitedValue(failed, cites, *((last.time, first.time) if failed else ()))
+    return CitedValue(None)
 
 
 @of_run("errors_early_share", "error_free_tail", "error_intervals_ratio", why="nothing failed")
@@ -357,9 +361,9 @@ def _timing(ctx: Context) -> Found:
     early = sum(s.failed for s in failing if (s.first.time + s.last.time) / 2 <= third)
     quiet = end - (failing[-1].last.time if failing else start)
     return {
-        "errors_early_share": Seen(ratio(early, sum(s.failed for s in failing)), cites),
-        "error_free_tail": Seen(quiet, cites),
-        "error_intervals_ratio": Seen(_seconds(failing) / _seconds(counted), cites),
+        "errors_early_share": CitedValue(ratio(early, sum(s.failed for s in failing)), cites),
+        "error_free_tail": CitedValue(quiet, cites),
+        "error_intervals_ratio": CitedValue(_seconds(failing) / _seconds(counted), cites),
     }
 
 
@@ -372,18 +376,18 @@ def _run_failed(ctx: Context) -> Found:
     """
     of_client = {name: ctx.number(name) for name in (*ANOMALIES, OVER_LIMIT)}
     if missed := [name for name, count in of_client.items() if count]:
-        return Seen(True, ctx.cites(missed[0]))
+        return CitedValue(True, ctx.cites(missed[0]))
     if ctx.value("fault_took_effect"):
-        return Seen(None if None in of_client.values() else False, ctx.cites(OVER_LIMIT))
+        return CitedValue(None if None in of_client.values() else False, ctx.cites(OVER_LIMIT))
     if ctx.value("workload_ran") is False:
-        return Seen(True, ctx.cites("workload_ran"))
+        return CitedValue(True, ctx.cites("workload_ran"))
     for name in (*ERRORS, "errors_before_window", LOST, REPEATED):
         if ctx.number(name):
-            return Seen(True, ctx.cites(name))
+            return CitedValue(True, ctx.cites(name))
     achieved = ctx.number("achieved_rate_ratio")
     if achieved is None or (achieved >= TOO_SLOW and None in map(ctx.number, ERRORS)):
-        return Seen(None)
-    return Seen(achieved < TOO_SLOW, ctx.cites("achieved_rate_ratio"))
+        return CitedValue(None)
+    return CitedValue(achieved < TOO_SLOW, ctx.cites("achieved_rate_ratio"))
 
 
 @of_run("last_error_seen", why=NO_ANSWER)
@@ -396,9 +400,9 @@ def _last_error(ctx: Context) -> Found:
     ends = failing or relevant
     cites = ctx.cite_status("last_error", *ends[:1], *ends[-1:])
     if not failing:
-        return Seen(False, cites)
+        return CitedValue(False, cites)
     before = [s.time for s in ctx.answered if s.time < failing[0].time]
-    return Seen(True, cites, failing[0].time, before[-1] if before else None)
+    return CitedValue(True, cites, failing[0].time, before[-1] if before else None)
 
 
 # -- the workload ---------------------------------------------------------------------------------
@@ -418,8 +422,8 @@ def _cite_workload(ctx: Context, *fields: str) -> list[Citation]:
 def _refusal(ctx: Context) -> Found:
     if refused := ctx.logs[SIM].matching(REFUSED):
         why = refused[0].excerpt.partition(REFUSED)[2].lstrip(": ")
-        return Seen(clean(why, 160) or "no reason was given", ctx.cite_templates(refused[:2]))
-    return Seen("none", ctx.cite_status("state", *ctx.answered[:1]))
+        return CitedValue(clean(why, 160) or "no reason was given", ctx.cite_templates(refused[:2]))
+    return CitedValue("none", ctx.cite_status("state", *ctx.answered[:1]))
 
 
 @of_run("workload_mismatch", why="the requested or the actual workload was not recorded")
@@ -430,7 +434,7 @@ def _mismatch(ctx: Context) -> Found:
         # WuKongIM's script makes up a new prefix even if it starts no simulator (--no-up).
         asked, source = {**ctx.bundle.workload, "uid_prefix": None}, "env.txt"
     if not asked or not ctx.config:
-        return Seen(None)
+        return CitedValue(None)
     different = [
         theirs
         for theirs, ours in STATUS_NAMES.items()
@@ -439,7 +443,7 @@ def _mismatch(ctx: Context) -> Found:
     ]
     cites = _cite_workload(ctx, *different[:4])
     ran = _cite_workload(ctx, "total_users")
-    return Seen(len(different), [*cites, ctx.bundle.cite(source), *ran])
+    return CitedValue(len(different), [*cites, ctx.bundle.cite(source), *ran])
 
 
 def _equal(asked: object, effective: object) -> bool:
@@ -459,8 +463,8 @@ def _modes(ctx: Context) -> Found:
     # all channels once, if it lasts long enough.
     touched = warmup >= 1 if warmup is not None else None
     return {
-        "verify_recv_on": Seen(on, _cite_workload(ctx, "verify_recv")),
-        "warmup_touches_all": Seen(touched, _cite_workload(ctx, "warmup")),
+        "verify_recv_on": CitedValue(on, _cite_workload(ctx, "verify_recv")),
+        "warmup_touches_all": CitedValue(touched, _cite_workload(ctx, "warmup")),
     }
 
 
@@ -486,7 +490,10 @@ def _in_flight(ctx: Context) -> Found:
     cites = _cite_workload(
         ctx, "concurrency", "person_channels", "group_channels", "in_flight_limit"
     )
-    return {"concurrency": Seen(each, cites[:1]), "in_flight_limit": Seen(total or None, cites)}
+    return {
+        "concurrency": CitedValue(each, cites[:1]),
+        "in_flight_limit": CitedValue(total or None, cites),
+    }
 
 
 @of_run(
@@ -514,9 +521,9 @@ def _cycle(ctx: Context) -> Found:
     sources = ("client_latency_mean", "concurrency", "attempted_rate", "send_server_latency_mean")
     cites = [c for name in sources for c in ctx.cites(name)[:2]]
     return {
-        "send_cycle_time": Seen(cycle, cites),
-        "cycle_share_outside_servers": Seen(outside, cites),
-        "in_flight_limit_binds": Seen(binds, cites),
+        "send_cycle_time": CitedValue(cycle, cites),
+        "cycle_share_outside_servers": CitedValue(outside, cites),
+        "in_flight_limit_binds": CitedValue(binds, cites),
     }
 
 
@@ -524,9 +531,9 @@ def _cycle(ctx: Context) -> Found:
 def _per_channel(ctx: Context) -> Found:
     rate, seconds = ctx.number("sent_rate"), ctx.number("send_server_latency_mean")
     if rate is None or seconds is None:
-        return Seen(None)
+        return CitedValue(None)
     cites = [*ctx.cites("send_server_latency_mean")[:2], *ctx.cites("offered_rate")[:2]]
-    return Seen(ratio(rate * seconds, ctx.channels), cites)
+    return CitedValue(ratio(rate * seconds, ctx.channels), cites)
 
 
 # -- users ----------------------------------------------------------------------------------------
@@ -546,4 +553,4 @@ def _users(ctx: Context) -> Found:
     ]
     times = (changed[0][1].time, changed[0][0].time) if changed else ()
     around = [s for pair in changed[:2] for s in pair] or [*counted[:1], *counted[-1:]]
-    return Seen(len(changed), ctx.cite_status("active_users", *around), *times)
+    return CitedValue(len(changed), ctx.cite_status("active_users", *around), *times)

@@ -13,7 +13,7 @@ from wktriage.core.model import SignalSet
 from wktriage.diagnosis.clients.checkers import CHECKERS
 from wktriage.diagnosis.clients.recovery import RecoveryTime
 from wktriage.diagnosis.clients.verification import Verification, requested_fault, verify
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_nodes, of_run, ratio
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_nodes, of_run, ratio
 
 ANOMALIES = (*(name for name in CHECKERS if name != "stale_reads"), "unacknowledged_sends")
 """The signals that must be zero in every run with the client. Stale reads are only a finding."""
@@ -37,21 +37,21 @@ def _anomalies(ctx: Context) -> Found:
     """Count the violations. A count of zero is unknown if its checker lacked the evidence."""
     if isinstance(result := verify(ctx.bundle), str):
         return result
-    found: dict[str, Seen | str] = {}
+    found: dict[str, CitedValue | str] = {}
     scheduled = result.history.scheduled
     lacks_reads = result.unverified or result.unread(ctx.nodes)
     for name, violations in result.anomalies.items():
         if violations:
             cites = result.cite(ctx.bundle, *violations[0].events)
-            found[name] = Seen(len(violations), cites, min(map(result.time_of, violations)))
+            found[name] = CitedValue(len(violations), cites, min(map(result.time_of, violations)))
         elif not any(message.expected for message in scheduled):
             found[name] = "no message was acknowledged while its receivers were connected"
         elif name in _NEED_READS and lacks_reads:
             found[name] = "not all stored messages could be read from every running node"
         else:
-            found[name] = Seen(0, result.cite(ctx.bundle))
+            found[name] = CitedValue(0, result.cite(ctx.bundle))
     failed = [m.send for m in scheduled if not m.acks and not result.recovery.disrupts(m)]
-    found["unacknowledged_sends"] = Seen(len(failed), result.cite(ctx.bundle, *failed[:1]))
+    found["unacknowledged_sends"] = CitedValue(len(failed), result.cite(ctx.bundle, *failed[:1]))
     return found
 
 
@@ -70,8 +70,8 @@ def _fault(ctx: Context) -> Found:
         problem = "the last step of the fault was not recorded" if unfinished else "none"
         cited = ctx.bundle.cite(FAULTS, line=1)
     return {
-        "fault_took_effect": Seen(fault.took_effect, [cited]),
-        "fault_problem": Seen(problem, [cited]),
+        "fault_took_effect": CitedValue(fault.took_effect, [cited]),
+        "fault_problem": CitedValue(problem, [cited]),
     }
 
 
@@ -80,7 +80,7 @@ def _stopped(ctx: Context, node: str) -> Found:
     if (fault := requested_fault(ctx.bundle)) is None:
         return {}
     stopped = node in fault.nodes and fault.kind not in ("pause", "partition")
-    return Seen(stopped, ctx.cites("fault_took_effect"))
+    return CitedValue(stopped, ctx.cites("fault_took_effect"))
 
 
 @of_run(
@@ -112,19 +112,19 @@ def _recovery(ctx: Context) -> Found:
         "sends_late_in_fault": sum(map(result.history.is_send_late, recovery.affected)),
         "deliveries_missed_in_fault": len(result.tolerated["missing_deliveries"]),
     }
-    found: dict[str, Seen | str] = {
-        name: Seen(count, cites, recovery.injections[0]) for name, count in counts.items()
+    found: dict[str, CitedValue | str] = {
+        name: CitedValue(count, cites, recovery.injections[0]) for name, count in counts.items()
     }
     if counts["unrecovered_channels"] and not counts[OVER_LIMIT]:
         found[OVER_LIMIT] = "the run ended before the recovery was stable or had missed its limit"
-    found["late_before_fault_ratio"] = Seen(recovery.late_share_before, cites)
+    found["late_before_fault_ratio"] = CitedValue(recovery.late_share_before, cites)
     found["send_recovery_seconds"] = _slowest(ctx, result, recovery.sends.values())
     found["delivery_recovery_seconds"] = _slowest(ctx, result, channels)
     send_outage, whole_outage = (
         max((each.seconds for each in times.values()), default=0.0)
         for times in (recovery.sends, recovery.deliveries)
     )
-    found["send_share_of_recovery"] = Seen(ratio(send_outage, whole_outage) or 0.0, cites)
+    found["send_share_of_recovery"] = CitedValue(ratio(send_outage, whole_outage) or 0.0, cites)
     return found
 
 
@@ -142,14 +142,16 @@ def _dead_leaders(ctx: Context) -> Found:
     }
     if unreadable and not failed:
         return "channels could not be read for another reason"
-    return Seen(len(failed), result.cite(ctx.bundle, *list(failed.values())[:2]))
+    return CitedValue(len(failed), result.cite(ctx.bundle, *list(failed.values())[:2]))
 
 
-def _slowest(ctx: Context, result: Verification, channels: Iterable[RecoveryTime]) -> Seen | str:
+def _slowest(
+    ctx: Context, result: Verification, channels: Iterable[RecoveryTime]
+) -> CitedValue | str:
     """Return the recovery time of the slowest channel, which is unknown if one did not recover."""
     slowest = max(channels, key=lambda each: (not each.recovered, each.seconds), default=None)
     if slowest is None or not slowest.recovered:
         return f"not recovered after {result.recovery.observed_seconds:.0f} s"
     failure = [slowest.last_failure.send] if slowest.last_failure else []
     cites = [*ctx.cites("fault_took_effect"), *result.cite(ctx.bundle, *failure)]
-    return Seen(slowest.seconds, cites)
+    return CitedValue(slowest.seconds, cites)

@@ -14,7 +14,7 @@ from wktriage.bundle.readers.jsonl import number
 from wktriage.bundle.readers.status import damaged
 from wktriage.core.model import Citation
 from wktriage.core.times import parse_time
-from wktriage.diagnosis.signals.context import Context, Found, Seen, of_run, within
+from wktriage.diagnosis.signals.context import CitedValue, Context, Found, of_run, within
 from wktriage.diagnosis.text import clean
 
 NO_WINDOW = "the run has no measured window"
@@ -62,19 +62,19 @@ def _seconds(ctx: Context) -> Found:
     if ctx.window is None:
         return NO_WINDOW
     cites = [c for key in ("start", "end") for c in ctx.document("window.json", f"/{key}")[1]]
-    return Seen(ctx.window[1] - ctx.window[0], cites or _edges(ctx))
+    return CitedValue(ctx.window[1] - ctx.window[0], cites or _edges(ctx))
 
 
 @of_run("collector_window_valid", why="no window.json")
 def _valid(ctx: Context) -> Found:
     valid, cites = ctx.document("window.json", "/valid")
-    return Seen(valid if isinstance(valid, bool) else None, cites)
+    return CitedValue(valid if isinstance(valid, bool) else None, cites)
 
 
 @of_run("collector_jitter_p99_ms", why="the sampling interval was not recorded")
 def _jitter(ctx: Context) -> Found:
     late, cites = ctx.document("window.json", "/cadence/jitter_ms/p99")
-    return Seen(number(late), cites)
+    return CitedValue(number(late), cites)
 
 
 @of_run("profiled_in_window_seconds", why="no window.json")
@@ -82,14 +82,14 @@ def _profiled(ctx: Context) -> Found:
     for when in ("onset", "during"):
         seconds, cites = ctx.document("window.json", f"/profile/{when}/seconds")
         if number(seconds):
-            return Seen(number(seconds), cites)
-    return Seen(0, ctx.document("window.json", "/profile/start")[1])
+            return CitedValue(number(seconds), cites)
+    return CitedValue(0, ctx.document("window.json", "/profile/start")[1])
 
 
 @of_run("metrics_since_start", why="there is no scrape")
 def _since_start(ctx: Context) -> Found:
     scrapes = [file for node in ctx.nodes if ctx.bundle.size(file := ctx.metrics.file(node))]
-    return Seen(ctx.bundle.scraped_once, [ctx.bundle.cite(file) for file in scrapes[:1]])
+    return CitedValue(ctx.bundle.scraped_once, [ctx.bundle.cite(file) for file in scrapes[:1]])
 
 
 @of_run("collection_interrupted", "interruption", "ended_by", "is_baseline", why="no manifest")
@@ -103,16 +103,18 @@ def _manifest(ctx: Context) -> Found:
     first = clean(str(reason or "none").partition("; ")[0], 200)
     cite = ctx.bundle.cite("manifest.json", pointer="/interrupted", value=reason)
     return {
-        "collection_interrupted": Seen(not complete, cites),
-        "interruption": Seen(first, [cite]),
-        "ended_by": Seen(next((c for c, t in ENDED_BY.items() if t == first), "itself"), [cite]),
-        "is_baseline": Seen(purpose == "baseline", purpose_cites),
+        "collection_interrupted": CitedValue(not complete, cites),
+        "interruption": CitedValue(first, [cite]),
+        "ended_by": CitedValue(
+            next((c for c, t in ENDED_BY.items() if t == first), "itself"), [cite]
+        ),
+        "is_baseline": CitedValue(purpose == "baseline", purpose_cites),
     }
 
 
 @of_run("status_unreadable_rows", why="status.jsonl has no sample")
 def _unreadable(ctx: Context) -> Found:
-    return Seen(len(damaged(ctx.bundle)), _edges(ctx))
+    return CitedValue(len(damaged(ctx.bundle)), _edges(ctx))
 
 
 @of_run(
@@ -133,9 +135,9 @@ def _coverage(ctx: Context) -> Found:
     longest = max(b - a for a, b in pairwise([start, *times, end]))
     cites = _edges(ctx)
     return {
-        "status_samples": Seen(len(times), cites),
-        "status_coverage": Seen(min(1.0, len(times) / due) if due else None, cites),
-        "status_longest_gap": Seen(longest, cites),
+        "status_samples": CitedValue(len(times), cites),
+        "status_coverage": CitedValue(min(1.0, len(times) / due) if due else None, cites),
+        "status_longest_gap": CitedValue(longest, cites),
     }
 
 
@@ -147,7 +149,7 @@ def _simulator_state(ctx: Context) -> Found:
     running = [s for s in ctx.answered if s.state == "running"]
     if not running:
         ends = ctx.cite_status("state", *ctx.answered[:1], *ctx.answered[-1:])
-        return {"sim_ever_running": Seen(False, ends), "sim_restarts": Seen(0, ends)}
+        return {"sim_ever_running": CitedValue(False, ends), "sim_restarts": CitedValue(0, ends)}
     since_then = [s for s in ctx.answered if s.time >= running[0].time]
     restarts = [
         (a, b) for a, b in pairwise(since_then) if a.run_id != b.run_id or b.total < a.total
@@ -156,19 +158,19 @@ def _simulator_state(ctx: Context) -> Found:
     cites = ctx.cite_status("run_id", *around) or _edges(ctx)
     times = (restarts[0][1].time, restarts[0][0].time) if restarts else ()
     return {
-        "sim_ever_running": Seen(True, ctx.cite_status("state", running[0])),
-        "sim_restarts": Seen(len(restarts), cites, *times),
+        "sim_ever_running": CitedValue(True, ctx.cite_status("state", running[0])),
+        "sim_restarts": CitedValue(len(restarts), cites, *times),
     }
 
 
 @of_run("counters_moved", why="the simulator reported no status during the measurement")
 def _moved(ctx: Context) -> Found:
     if ctx.window is None:
-        return Seen(False, _edges(ctx) if ctx.answered else [])
+        return CitedValue(False, _edges(ctx) if ctx.answered else [])
     # The sample that closes the window is taken just after its end, as for the counters' steps.
     inside = [s for s in ctx.answered if ctx.window[0] <= s.time <= ctx.window[1] + 1]
     cites = ctx.cite_status("messages_sent", *inside[:1], *inside[-1:])
-    return Seen(any(b.total > a.total for a, b in pairwise(inside)), cites)
+    return CitedValue(any(b.total > a.total for a, b in pairwise(inside)), cites)
 
 
 # -- data and reference runs ----------------------------------------------------------------------
@@ -179,12 +181,12 @@ def _data(ctx: Context) -> Found:
     size, cites = ctx.document("fingerprint.json", "/observed/data_bytes_at_start")
     if (bytes_at_start := number(size)) is not None:
         # Measured before the nodes start: a clean run has no data at all.
-        return Seen(bytes_at_start > 0, cites)
+        return CitedValue(bytes_at_start > 0, cites)
     modes = {"clean": False, "accumulated": True}
     mode, cites = ctx.document("fingerprint.json", "/inputs/mode")
     if mode not in modes and ctx.bundle.env:
         mode, cites = ctx.bundle.env.get("MODE"), [ctx.bundle.cite("env.txt")]
-    return Seen(modes.get(str(mode)), cites)
+    return CitedValue(modes.get(str(mode)), cites)
 
 
 def _passed(ctx: Context, reference: str) -> Found:
@@ -192,9 +194,9 @@ def _passed(ctx: Context, reference: str) -> Found:
     for key in ("passed", "healthy"):
         passed, cites = ctx.document(reference, f"/{key}")
         if isinstance(passed, bool):
-            return Seen(passed, cites)
+            return CitedValue(passed, cites)
     category, cites = ctx.document(reference, "/category")
-    return Seen(None if category == "insufficient_evidence" else category == "healthy", cites)
+    return CitedValue(None if category == "insufficient_evidence" else category == "healthy", cites)
 
 
 @of_run("clean_twin_passed", why=f"no usable references/clean-twin.json: {NO_TWIN}")
@@ -216,9 +218,9 @@ def _onset(ctx: Context) -> Found:
     signs = [s for name in SIGNS for s in ctx.everywhere(name)]
     dated = [(t, s.name, s) for s in signs if s.value and (t := parse_time(s.since)) is not None]
     if not dated:
-        return Seen(False, [c for s in signs for c in s.citations[:1]])
+        return CitedValue(False, [c for s in signs for c in s.citations[:1]])
     time, _, first = min(dated, key=lambda d: (d[0], d[1], d[2].node or ""))
     bound = parse_time(first.since_not_before)
     if bound is None and ctx.window is not None and ctx.window[0] <= time:
         bound = ctx.window[0]
-    return Seen(True, first.citations, time, bound)
+    return CitedValue(True, first.citations, time, bound)

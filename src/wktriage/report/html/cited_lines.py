@@ -132,7 +132,7 @@ class CitedLines:
                         yield from source.profile.stacks
 
     def _shown(self, line: bytes) -> str:
-        text = self._bundle.shown(line[: 4 * LINE_CAP].decode("utf-8", "replace"))
+        text = self._bundle.redact(line[: 4 * LINE_CAP].decode("utf-8", "replace"))
         return clean(text, LINE_CAP) + " …" * (len(text) > LINE_CAP)
 
 

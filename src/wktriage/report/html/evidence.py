@@ -30,8 +30,8 @@ def read(bundle: Bundle, verdict: Verdict) -> dict[str, Any]:
             for template in log_templates(context)[:TEMPLATES_SHOWN]
         ],
         "logged": any(context.logs[n].files for n in (*bundle.nodes, usage.SIM)),
-        "baseline": bundle.shown_json("references/baseline.json"),
-        "fingerprint": flat(bundle.shown_json("fingerprint.json") or {}),
+        "baseline": bundle.redacted_json("references/baseline.json"),
+        "fingerprint": flat(bundle.redacted_json("fingerprint.json") or {}),
         "collectors": collectors(bundle),
         "uncollected": uncollected(bundle),
     }

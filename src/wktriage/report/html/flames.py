@@ -95,7 +95,7 @@ def read(bundle: Bundle, verdict: Verdict, reference: Bundle | None) -> dict[str
 
     @cache
     def name(text: str) -> str:
-        text = bundle.shown(reference.shown(text) if reference else text)
+        text = bundle.redact(reference.redact(text) if reference else text)
         return _NOT_IN_NAMES.sub("?", text[:NAME_CAP])
 
     measured, usual = _measure(bundle), _measure(reference) if reference else {}

@@ -74,7 +74,7 @@ def ended(bundle: Bundle, nodes: Sequence[str]) -> list[dict[str, Any]]:
         last = used[node].samples[-1] if node in used else None
         if last is not None and last.state in ("exited", "dead"):
             tail = (bundle.tail(f"logs/compose/{node}.log") or b"").splitlines()[-LAST_LINES:]
-            lines = [clean(bundle.shown(line.decode("utf-8", "replace")), 300) for line in tail]
+            lines = [clean(bundle.redact(line.decode("utf-8", "replace")), 300) for line in tail]
             found.append({"node": node, "exit_code": last.exit_code, "lines": lines})
     return found
 

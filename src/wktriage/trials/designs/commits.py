@@ -240,7 +240,7 @@ def _plan(
         left=(min(least, at_most), at_most),
         purpose=baseline.COMPARISON,
         reported=False,
-        news=changes.lead(series.pairs, bench.runs_dir) if len(series.runs) == 2 else (),
+        news=changes.interim_results(series.pairs, bench.runs_dir) if len(series.runs) == 2 else (),
     )
 
 

@@ -169,7 +169,7 @@ def _commit(bench: Bench, ref: str, inputs: Mapping[str, Any]) -> str:
     """Return the commit of a ref. Raises UsageError if the control was built in another way."""
     code = bench.code(ref)
     before = codes.built(inputs)
-    if before is not None and codes.turned(inputs, code.commit)["image"] == code.image:
+    if before is not None and codes.inputs_for_commit(inputs, code.commit)["image"] == code.image:
         return code.commit
     why = "was not built from a git ref" if before is None else "was built in another way"
     ref = commands.name(before or inputs.get("git_revision"), "REF")

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from wktriage.core.model import Signal
 from wktriage.core.times import iso
 from wktriage.core.yaml_files import read_mapping
-from wktriage.diagnosis.decision.checks import Lack
+from wktriage.diagnosis.decision.checks import GapReason
 from wktriage.diagnosis.findings.finding import named
 from wktriage.diagnosis.text import clean, confidence_word, counted, join, rough_percent, show
 
@@ -52,7 +52,7 @@ def variable_names(source: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys(n.name for n in tree.find_all(nodes.Name) if n.name in free))
 
 
-def describe_gap(lack: Lack) -> str:
+def describe_gap(lack: GapReason) -> str:
     """Return a message that explains which evidence is missing. The templates are in gaps.yml."""
     return say(lack.code, **lack._asdict())
 
