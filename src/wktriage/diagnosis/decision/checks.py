@@ -216,7 +216,7 @@ def _unserved(
 
 
 def _unsettled(bundle: Bundle) -> GapReason | None:
-    """Return a reason if slot leaders could still move after the fault, and cause another outage."""
+    """Return a reason if slot leaders could still move after the fault and cause an outage."""
     observed = (bundle.read_json("fingerprint.json") or {}).get("observed")
     why = observed.get("unsettled_after_fault") if isinstance(observed, dict) else None
     return GapReason("leaders_unsettled", detail=str(why)) if why else None
@@ -293,7 +293,7 @@ def missing_metrics(bundle: Bundle) -> dict[str, list[str]]:
 class _Evidence:
     """Checks each kind of a bundle's evidence for completeness.
 
-    A check returns a ``GapReason`` that describes what is missing, or None if the evidence is complete.
+    A check returns a description of what is missing, or None if the evidence is complete.
     """
 
     bundle: Bundle
