@@ -40,7 +40,11 @@ class Listener(threading.Thread):
         self._open = False
 
     def run(self) -> None:
-        """Accept connections forever, except at times when the recorded process refused them."""
+        """Serve connections until the replay ends.
+
+        If the real process refused connections at some point of the recording, the replay also
+        refuses them at that point.
+        """
         while True:
             state = self.surface.reachable(self.surface.clock.moment())
             if self._open and state == REFUSED:

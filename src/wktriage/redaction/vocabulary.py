@@ -84,7 +84,7 @@ def has_word(name: str, kind: str) -> bool:
 
 
 def weak(name: str) -> int:
-    """Return the length at which the value of an ambiguous field could be a secret.
+    """Return the minimum length of a secret in a field whose name is ambiguous.
 
     A field with a name such as "key" holds a secret only sometimes, so values below this length are
     considered harmless. Returns 0 if the field name is not ambiguous.

@@ -223,8 +223,8 @@ class Observations:
     def server_stage(self) -> str:
         """The name of the slowest server stage that can explain the symptom, or an empty string.
 
-        Channel creation is always slow in WuKongIM's CI load test, so that stage is skipped there
-        unless it took longer than usual.
+        Channel creation is always slow in WuKongIM's CI load test, so for such runs that stage is
+        only returned if it took longer than usual.
         """
         creation = self.signals.number("gate_creation_mean")
         usual = ("client", "create") if creation and creation <= USUAL_CREATION_S else ("client",)

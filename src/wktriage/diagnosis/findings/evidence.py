@@ -36,7 +36,8 @@ class Total(NamedTuple):
     Attributes:
         kind: The type of profile that was used to compare individual functions.
         changes: The functions whose cost changed.
-        resolution: The smallest cost at which a new function would be detected, or None if unknown.
+        resolution: The detection limit, or None if it is unknown. A newly added function is only
+            reported if it costs at least this much.
         rose: Whether the value increased significantly. This field is only set for latencies.
     """
 

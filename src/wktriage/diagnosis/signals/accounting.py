@@ -469,9 +469,9 @@ class Balance:
     def write_delay(self, node: str) -> float:
         """Estimate how many seconds deliveries wait on a node before they are sent to clients.
 
-        The estimate applies Little's law to the change of the backlog during the period. For
-        example, if a node handles 200 deliveries per second and its backlog grows or shrinks by
-        600, the wait is 3 s.
+        The estimate uses Little's law. For example, if the backlog changed by 600 deliveries, at
+        least 600 were waiting at the start or at the end of the period. If the node handles 200
+        deliveries per second, the wait is 3 s.
         """
         unwritten = -self.node_differences("bound", "written").get(node, 0.0)
         first, last = (cut[node].values.get("pending", 0.0) for cut in (self.first, self.last))

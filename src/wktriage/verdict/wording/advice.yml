@@ -7,7 +7,7 @@ classify_before_optimisation: Messages failed. Fix the failures before you optim
 evidence_class: >-
   This run started with old data. Do not compare it with a run that started empty.
   {% if no_clean_run %}There is no clean run yet: {{ no_clean_run }}.{% endif %}
-client_is_the_limit: The simulator was the bottleneck, so this run did not measure the servers' limits.
+client_is_the_limit: The bottleneck was outside the servers, so this run did not measure their limits.
 isolate_before_mixed: Person and group traffic ran together. Run the isolated scenarios first.
 
 # The five conditions for changing code.

@@ -61,7 +61,7 @@ path_mismatch: >-
   They cover {{ paths.now.files | length | counted('node') }}, but the reference has
   {{ paths.reference.files | length }}.
   {% elif paths.mismatch == 'messages' %}Each set of traces needs at least {{ least }} messages.
-  {% elif paths.mismatch == 'links' %}In one of the two sets, far fewer messages could be followed from node to node.
+  {% elif paths.mismatch == 'links' %}Messages could be followed across nodes much better in one run than in the other.
   {% else %}They show {{ paths.now.rate | round | show }} sends a second, but the reference has
   {{ paths.reference.rate | round | show }}.{% endif %}
 path_too_few: The {{ journeys[journey] }} were not compared, because one set of traces has fewer than {{ least }}.

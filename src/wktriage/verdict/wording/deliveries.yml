@@ -23,7 +23,7 @@ unrouted_users: >-
   {{ outage.users | show }} of {{ outage.connected | show }} connected users had no presence route
 missing_routes: >-
   {{ outage.users | show }} of {{ outage.connected | show }} connected users could not receive messages.
-  {% if moves %}The servers lost their presence routes after a slot leader changed.
+  {% if moves %}Their presence routes were lost after a slot leader changed.
   {% else %}The servers had no presence route to these users.{% endif %}
   {% if outage.back %}The routes were back by {{ outage.back | clock }}.
   {% else %}Routes were still missing at {{ outage.last_seen | clock }}.{% endif %}
