@@ -7,8 +7,8 @@
     - name: Reject remote hosts
       ansible.builtin.fail:
         msg: >-
-          watch runs on one machine, but {{ inventory_hostname }} is a remote host. Start it there, or list the API
-          addresses that this machine reaches in wk_api_urls of localhost
+          watch runs on one machine, but {{ inventory_hostname }} is a remote host. Run wktriage watch on that host.
+          To watch from this machine instead, use localhost in the inventory and set wk_api_urls to the nodes' API URLs.
       when: ansible_connection | default('ssh') != 'local'
 
     - name: Check the request

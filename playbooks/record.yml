@@ -12,7 +12,7 @@
       ansible.builtin.assert:
         that:
           - case is defined and case | length > 0
-        fail_msg: "add -e case=<id> (wktriage case list)"
+        fail_msg: "No case was given. Add -e case=<id>. To see the ids, run: wktriage case list"
         quiet: true
 
     - name: Write the finding

@@ -11,7 +11,7 @@
     - name: Report the missing hosts
       ansible.builtin.fail:
         msg: >-
-          Nothing was run: the inventory has no host in the group wk_stack. Name one with -i, or use
-          the command wktriage. In a checkout, run ansible-playbook in its directory, or set ANSIBLE_CONFIG
-          to its ansible.cfg.
+          Nothing was run: the inventory has no host in the group wk_stack. Pass an inventory with -i, or use
+          the wktriage command. If you have a checkout of wktriage, run ansible-playbook from that directory,
+          or set ANSIBLE_CONFIG to the ansible.cfg in that directory.
       when: groups.wk_stack | default([]) is falsy

@@ -33,7 +33,7 @@
 
 - name: Stop a comparison without a healthy baseline
   ansible.builtin.fail:
-    msg: "{{ baseline_found.msg }}. Run the same command again once it is healthy."
+    msg: "{{ baseline_found.msg }}. Run the same command again once the baseline is healthy."
   when:
     - search_step.purpose in ['experiment', 'comparison']
     - preflight_checked.needs_baseline and baseline_found.refused

@@ -48,8 +48,9 @@ def check(data_root: str, wipe: bool) -> None:
         raise DataRootError("data_root %s is not a directory" % data_root)
     if wipe and not has_marker(data_root) and os.listdir(data_root):
         raise DataRootError(
-            "data_root %s has files but no %s, so mode=clean will not empty it: choose an empty "
-            "directory, or use mode=accumulated to run on these files" % (data_root, MARKER)
+            "data_root %s contains files but no %s marker, so mode=clean will not empty it. "
+            "Choose an empty directory, or use mode=accumulated to run with the existing files."
+            % (data_root, MARKER)
         )
 
 
@@ -64,9 +65,9 @@ def check_unused(data_root: str) -> None:
             os.lockf(fd, os.F_TEST, 0)
         except (BlockingIOError, PermissionError):
             raise DataRootError(
-                "nodes of another cluster still run on data_root %s: stop them with wktriage "
-                "teardown and the -i, --runs-dir and --stack-project that they were started with, "
-                "or choose another --data-root" % data_root
+                "nodes of another cluster still run on data_root %s. Choose another --data-root, "
+                "or stop that cluster with wktriage teardown. Pass teardown the same -i, "
+                "--runs-dir and --stack-project options that started the cluster." % data_root
             ) from None
         finally:
             os.close(fd)

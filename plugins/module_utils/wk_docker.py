@@ -77,8 +77,9 @@ def check_engine() -> None:
         if isinstance(exc.__cause__, FileNotFoundError):
             raise
         raise DockerError(
-            "Docker does not answer (%s): start Docker Desktop or the docker service, check "
-            "DOCKER_HOST and your membership in group docker; or use -i inventory/replay" % exc
+            "Docker does not answer (%s): start Docker Desktop or the docker service. If Docker "
+            "is already running, check DOCKER_HOST and that you are in the docker group. To run "
+            "without Docker, use -i inventory/replay." % exc
         ) from exc
     try:
         run(["compose", "version"], timeout=15)
@@ -153,8 +154,8 @@ def own_containers(project: str) -> list[dict[str, Any]]:
     unowned = [each["Name"].lstrip("/") for each in found if not label(each, OWNER_LABEL)]
     if unowned:
         raise DockerError(
-            "compose project %s has containers that the harness did not create (%s): choose "
-            "another name with --stack-project NAME" % (project, ", ".join(unowned))
+            "Compose project %s has containers that wktriage did not create (%s). Choose another "
+            "name with --stack-project NAME." % (project, ", ".join(unowned))
         )
     return found
 
@@ -196,9 +197,9 @@ def check_unmounted(folder: str) -> None:
         paths = filter(os.path.isabs, joined)  # the others are names of volumes
         if any((os.path.realpath(path) + "/").startswith(top) for path in paths):
             raise DockerError(
-                "container %s still runs on data_root %s: stop it with wktriage teardown and the "
-                "--stack-project that it was started with, or choose another --data-root"
-                % (name, folder)
+                "container %s still runs on data_root %s. Choose another --data-root, or stop the "
+                "container with wktriage teardown --stack-project NAME, where NAME is its "
+                "project." % (name, folder)
             )
 
 

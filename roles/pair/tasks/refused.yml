@@ -7,4 +7,4 @@
 
 - name: Report why neither run was started
   ansible.builtin.fail:
-    msg: "{{ baseline_found.msg }}. Run the same command again once it is healthy."
+    msg: "{{ baseline_found.msg }}. Run the same command again once the baseline is healthy."

@@ -1,7 +1,7 @@
 ---
 - name: Refuse a summary template that does not exist
   ansible.builtin.fail:
-    msg: "no file {{ report_summary_template }}: set report_summary_template to the path of your template"
+    msg: "There is no file {{ report_summary_template }}. Set report_summary_template to the path of your template."
   run_once: true
   when:
     - report_summary_template | default('') is truthy

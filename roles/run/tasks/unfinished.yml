@@ -9,4 +9,4 @@
 
 - name: Report why the bundle is unfinished
   ansible.builtin.fail:
-    msg: "The bundle could not be finished. The next command finishes it. {{ run_failed.msg }}"
+    msg: "The bundle could not be finished. The next command that you run will try again. {{ run_failed.msg }}"

@@ -105,7 +105,8 @@ class BundleRef(msgspec.Struct, frozen=True):
             raise UsageError(f"{bundle.root} has no usable manifest: record the run again")
         if bundle.manifest.get(LEFT):
             raise UsageError(
-                f"{bundle.root} has evidence left on hosts: run wktriage runs fetch first"
+                f"Some evidence of {bundle.root} is still on the hosts. Run wktriage runs fetch "
+                "first."
             )
         return cls(bundle.bundle_id, bundle.manifest_sha256, str(bundle.root.resolve()))
 
@@ -124,7 +125,8 @@ class BundleRef(msgspec.Struct, frozen=True):
         bundle = self.open(runs_dir)
         if bundle.manifest_sha256 != self.manifest_sha256:
             raise TamperedError(
-                f"{bundle.root}: checksum mismatch: it is not the recorded bundle {self.bundle_id}"
+                f"{bundle.root} is not the bundle {self.bundle_id} that the case recorded "
+                "(checksum mismatch). Restore the original bundle."
             )
         if bundle.mismatches:
             raise TamperedError(f"{self.bundle_id} was edited: {bundle.mismatches[0]}")

@@ -88,7 +88,7 @@ class Case:
         path = cases / case_id / NAME
         if not _ID.match(case_id) or not path.is_file():
             known = ", ".join(sorted(p.parent.name for p in cases.glob(f"*/{NAME}"))) or "none"
-            raise UsageError(f"no case {case_id!r} in {cases}; there are: {known}")
+            raise UsageError(f"There is no case {case_id!r} in {cases}. Available cases: {known}")
         evidence = path.with_name("evidence")
         if links := [each for each in (path, evidence, *evidence.glob("*")) if each.is_symlink()]:
             raise UsageError(f"{links[0]} is a symbolic link: replace it by a copy")

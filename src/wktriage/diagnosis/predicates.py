@@ -178,7 +178,10 @@ def _signal(name: Any, where: str, scope: Mapping[str, str], *, in_node: bool) -
         hint = did_you_mean(name, scope)
         raise UsageError(f"{where}: unknown signal {name!r}{hint}")
     if scope[name] == "node" and not in_node:
-        raise UsageError(f"{where}: {name} is a node's signal: use any_node, all_nodes, …")
+        raise UsageError(
+            f"{where}: {name} has one value per node. Put the condition inside any_node or "
+            "all_nodes."
+        )
     return name
 
 

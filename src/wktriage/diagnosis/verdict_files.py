@@ -87,8 +87,8 @@ def target(bundle: Path, out: Path | None, runs_dir: Path) -> Path:
         return out
     if bundle.is_file() or not is_ours(bundle, runs_dir):
         raise UsageError(
-            f"{bundle} is not one of your runs in {runs_dir}, so nothing is written there: "
-            "use --out DIR"
+            f"{bundle} is not one of your runs in {runs_dir}, so wktriage will not write to it. "
+            "Choose an output directory with --out DIR."
         )
     return bundle
 

@@ -35,7 +35,10 @@ def run_path(name: str, runs_dir: Path | None = None) -> Path:
     if matches:
         raise UsageError(f"{name} matches several runs. Choose one of {', '.join(matches)}")
     if name == LATEST:
-        raise UsageError(f"no run yet in {', '.join(map(str, places))}")
+        raise UsageError(
+            f"There is no run yet in {', '.join(map(str, places))}. Start a run with wktriage "
+            "triage."
+        )
     if path.name != name:
         raise UsageError(f"{path}: no such directory or archive")
     raise UsageError(

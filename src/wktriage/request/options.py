@@ -97,8 +97,8 @@ class RunOptions(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
         """Raise UsageError if the user set any of the extra vars that are listed in ``fixed``."""
         if name := next((name for name in self.run if name in fixed), None):
             raise UsageError(
-                f"this command chooses {name} itself or takes it from the original run, so leave "
-                "it out"
+                f"The option {name} cannot be set here, so leave it out. This command chooses the "
+                "value itself or takes it from the original run."
             )
 
     @property

@@ -478,8 +478,8 @@ class RequestBuilder:
         duration = self.integer("duration", seconds, MIN_DURATION, MAX_DURATION)
         if client and duration > verification.MAX_SECONDS:
             raise UsageError(
-                f"duration={duration}: the verifying client records every message, so its window "
-                f"is limited to {verification.MAX_SECONDS} s"
+                f"duration={duration} is too long for the verifying client, which records every "
+                f"message. The duration is limited to {verification.MAX_SECONDS} s."
             )
         load = self._load(scenarios.limited(scenario, limits), own, offered(workload), duration)
         snapshot = self.values.get("data_snapshot")

@@ -196,7 +196,8 @@ class ScenarioFile:
         for name, value in chosen.items():
             if name not in ADJUSTABLE and value != own[name]:
                 raise UsageError(
-                    f"{name}={value}: {VARIABLE} has {own[name]}. Change the value in that file."
+                    f"{name}={value} conflicts with the {VARIABLE} file, which sets {own[name]}. "
+                    "Change the value in that file."
                 )
         return {**own, **chosen}
 

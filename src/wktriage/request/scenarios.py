@@ -109,8 +109,8 @@ def limited(scenario: Scenario, limits: Mapping[str, float]) -> Scenario:
     criteria = {str(leaf.get("signal")): leaf for leaf in scenario.success.get("all", ())}
     if unknown := sorted(limits.keys() - criteria.keys()):
         raise UsageError(
-            f"{', '.join(unknown)}: not a criterion of scenario {scenario.name}, which has "
-            f"{', '.join(sorted(criteria))}"
+            f"Scenario {scenario.name} has no criterion named {', '.join(unknown)}. Choose from "
+            f"{', '.join(sorted(criteria))}."
         )
     for name, value in limits.items():
         # A criterion "== 0" becomes "<= limit".
@@ -143,7 +143,7 @@ def effective_workload(name: str, overrides: Mapping[str, Any]) -> dict[str, Any
     if overrides and name != CUSTOM and not scenario.wkbench:
         names = ", ".join(sorted(overrides))
         raise UsageError(
-            f"{names}: scenario {name} has its own workload; use --scenario custom to set it"
+            f"Scenario {name} has its own workload. To set {names}, use --scenario custom."
         )
     if name == CUSTOM and "users" not in overrides:
         raise UsageError("scenario custom needs users, and person_channels or group_channels")

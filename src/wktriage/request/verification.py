@@ -68,7 +68,10 @@ class ClientOptions(Declared, frozen=True, omit_defaults=True):
         chosen = [int(each) for each in self.fault_node.split(",") if each] or [max(node_ids)]
         if not set(chosen) <= set(node_ids):
             known = ", ".join(map(str, sorted(node_ids)))
-            raise UsageError(f"fault_node={self.fault_node}: the cluster's nodes are {known}")
+            raise UsageError(
+                f"fault_node={self.fault_node} names an unknown node. The cluster's nodes are "
+                f"{known}."
+            )
         return chosen
 
     def longest_window(self, node_count: int) -> int:

@@ -90,7 +90,10 @@ def plan_prune(runs_dir: Path, cases_dir: Path, keep: int) -> Prune:
     needed: dict[str, str] = {}
     for name, case in cases(cases_dir):
         if isinstance(case, TriageError):
-            raise UsageError(f"case {name} may need one of these runs, but cannot be read: {case}")
+            raise UsageError(
+                f"No runs were removed, because case {name} cannot be read and might need them: "
+                f"{case}"
+            )
         needed |= {bundle.bundle_id: f"case {name} needs it" for bundle in case.bundles()}
     staying = [row.id for row in rows[:keep]] + [row.id for row in rows if row.id in needed]
     while staying:

@@ -255,9 +255,15 @@ def _finalise(paths: RunPaths, reason: str | None) -> Path:
             with suppress(*() if evidence else (TriageError,)):
                 drivers.named(run.driver).remove(run.project, paths.runs_dir)
     if not evidence and bundle.is_dir() and any(bundle.iterdir()):
-        raise TriageError(f"{bundle} is neither empty nor finished: move it away")
+        raise TriageError(
+            f"The run in {bundle} cannot be recovered, because the directory is neither empty nor "
+            "a finished bundle. Move it out of the runs directory."
+        )
     if not evidence and any(paths.packed.glob("*.spec.json")):
-        raise TriageError(f"{paths.work} has evidence, but no topology.json: move it away")
+        raise TriageError(
+            f"The evidence in {paths.work} cannot be recovered, because there is no topology.json. "
+            "Move that directory out of the runs directory."
+        )
     close(paths)
     if evidence:
         _analyze(bundle)

@@ -149,5 +149,8 @@ def _inputs(old: Bundle) -> dict[str, Any]:
     inputs = dict(fingerprint_of(old)["inputs"])
     workload = inputs.get("workload")
     if not isinstance(workload, Mapping) or all(workload.get(key) is None for key in KEYS):
-        raise UsageError("the bundle's fingerprint does not say which workload ran")
+        raise UsageError(
+            "This run cannot be repeated, because its fingerprint.json does not say which "
+            "workload ran. Record a new run with wktriage triage."
+        )
     return inputs

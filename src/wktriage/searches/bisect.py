@@ -78,8 +78,8 @@ class Bisect(Search[Options]):
             parse(expect, "expect")
         if not _between(Path(good.repository), good.commit, bad.commit):
             raise UsageError(
-                f"no commit between {good.ref} and {bad.ref} changes code, or neither is an "
-                "ancestor of the other"
+                f"There is nothing to bisect. Check that one of {good.ref} and {bad.ref} is an "
+                "ancestor of the other, and that a commit between them changes code."
             )
         subject = options.subject(self.bench, "bisect", good.commit, bad.commit, expect=expect)
         what = f"made {expect} differ" if expect else "changed the cost per message"

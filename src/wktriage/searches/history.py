@@ -191,7 +191,10 @@ def _revisions(options: Options, bench: Bench) -> list[git.Commit]:
         else:
             hashes.append(code.commit)
     if len(set(hashes)) < 2:
-        raise UsageError(f"refs={options.refs} has fewer than two commits that change code")
+        raise UsageError(
+            f"refs={options.refs} has fewer than two commits that change code. Pass a wider range "
+            "or more revisions."
+        )
     return git.in_order(repository, hashes)
 
 

@@ -175,8 +175,8 @@ class Scale(Search[Options]):
         dimension, schedule = DIMENSIONS[along], self.options.schedule
         if schedule == "together" and dimension.is_time:
             raise UsageError(
-                f"Runs along {along} differ in length, so they cannot run in parallel. Remove "
-                "--schedule."
+                f"With --along {along}, the runs differ in length, so they cannot run in parallel. "
+                "Remove --schedule."
             )
         wanted = schedule == "together" or (planned == dimension.sizes and not dimension.is_time)
         return duet.possible(schedule, self.bench, "clean") and wanted

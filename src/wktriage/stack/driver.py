@@ -298,8 +298,8 @@ class Driver(ABC):
                 data, or the copy does not fit on the disk.
         """
         raise UsageError(
-            f"driver {self.name} doesn't support snapshots of data: use the compose driver or a "
-            "clean control"
+            f"The {self.name} driver doesn't support snapshots of data. Use the compose driver, or "
+            "a control run with mode=clean."
         )
 
     def unbuilt(self, code: Code) -> str | None:

@@ -100,13 +100,15 @@ def _fits(total: int, data_root: Path, freed: int = 0) -> None:
     if total > MAX_BYTES:
         raise UsageError(
             f"{data_root} has {_size(total)} of data, but snapshots are limited to "
-            f"{_size(MAX_BYTES)}, since every run copies them. Use less data, or a clean control"
+            f"{_size(MAX_BYTES)}, since every run copies them. Use less data, or a control run "
+            "with mode=clean."
         )
     free = shutil.disk_usage(data_root.parent).free + freed
     if total + SPARE_BYTES > free:
         raise UsageError(
-            f"no space for {_size(total)} of data: the disk of {data_root} has {_size(free)} free, "
-            f"and {_size(SPARE_BYTES)} must stay free. Free some, or set data_root to another disk"
+            f"There is no space for {_size(total)} of data. The disk of {data_root} has "
+            f"{_size(free)} free, and {_size(SPARE_BYTES)} must stay free. Free some space, or "
+            "move data_root to another disk."
         )
 
 

@@ -299,9 +299,9 @@ def check_inputs(
         wrong.add(f"the data at its start (snapshot {snapshot.name})")
     if wrong:
         raise TamperedError(
-            f"{run.bundle_id} can't be compared with {reference.bundle_id}: "
-            f"{', '.join(sorted(wrong))} is not as planned. Restore the stack as it was for that "
-            "run, and run the same command again"
+            f"{run.bundle_id} can't be compared with {reference.bundle_id}, because "
+            f"{', '.join(sorted(wrong))} is not as planned. Restore the stack as it was for "
+            f"{reference.bundle_id}, and run the same command again."
         )
 
 

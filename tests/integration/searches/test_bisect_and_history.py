@@ -84,7 +84,7 @@ def test_a_search_ends_where_there_is_nothing_to_search(lab: Lab, repository: Re
     lab.monkeypatch.setattr(StandIn, "unbuildable", (repository.commits[0],))
     with pytest.raises(BuildError):
         lab.play("bisect", **{**asked, "bad": repository.commits[3]})
-    with pytest.raises(UsageError, match="no commit between main and main"):
+    with pytest.raises(UsageError, match="one of main and main"):
         lab.play("bisect", **{**asked, "good": "main", "bad": "main"})
 
 

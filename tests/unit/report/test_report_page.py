@@ -28,7 +28,7 @@ def rendered(bundle: Path) -> str:
 def test_unknown_is_never_shown_as_well(tmp_path: Path) -> None:
     (tmp_path / "env.txt").write_text("SCENARIO=x\n")
     text = rendered(tmp_path)
-    assert "The logs hold none" not in text
+    assert "The logs contain no warnings or errors" not in text
     assert text.count("<dd>unknown</dd>") >= 3
     for output in ("Logs: not recorded", "Collectors: not recorded", "Fingerprint: not recorded"):
         assert output in text

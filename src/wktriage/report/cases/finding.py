@@ -32,7 +32,9 @@ def record(case: Case, checkout: Path, *, dry: bool = False) -> tuple[str, str]:
     """
     path, section = checkout / PATH, section_of(case)
     if not path.parent.is_dir():
-        raise UsageError(f"{path.parent}: no such directory: name a WuKongIM checkout")
+        raise UsageError(
+            f"{path.parent} is not a directory. The checkout path must name a WuKongIM checkout."
+        )
     try:
         before = path.read_text("utf-8") if path.exists() else ""
         mode = stat.S_IMODE(path.stat().st_mode) if before else 0o644

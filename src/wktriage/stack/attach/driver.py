@@ -104,7 +104,7 @@ class AttachDriver(Driver):
         fixed = FIXED - {"scenario"} if at_gateways else FIXED
         if given := sorted(fixed & asked.values.keys()):
             raise UsageError(
-                f"{', '.join(given)}: can't be set for a cluster that is already running"
+                f"{', '.join(given)} can't be set for a cluster that is already running."
             )
         values = dict(asked.values)
         project, workload = str(values.pop("stack_project", "")), {}

@@ -71,7 +71,10 @@ def port_mappings(service: Mapping[str, Any], offset: int) -> list[dict[str, Any
         if published.isdecimal():
             mapping["published"] = str(shifted(int(published), offset))
         elif published and offset:
-            raise UsageError(f"port_offset can't move {entry} in {COMPOSE_FILE}: use a number")
+            raise UsageError(
+                f"port_offset can't move the port mapping {entry} in {COMPOSE_FILE}. Change its "
+                "host port to a single number."
+            )
         mappings.append(mapping)
     return mappings
 

@@ -336,8 +336,8 @@ class ComposeDriver(Driver):
             raise UsageError(NO_SNAPSHOTS)
         if wk_docker.containers(request.project, running_only=True):
             raise UsageError(
-                f"the stack {request.project} is running and changes its data: take it down first "
-                "(wktriage teardown)"
+                f"The stack {request.project} is running, so its data cannot be copied safely. "
+                "Stop the stack with wktriage teardown first."
             )
         return snapshots.take(Path(request.data_root), _data_names(request), name)
 
@@ -446,7 +446,11 @@ def _missing_image(request: Request, host: str, findings: Findings) -> None:
         remedy = f"run docker compose build in {request.checkout}, or add --stack-build auto"
         findings.errors.append(UsageError(f"{missing} and stack_build=never: {remedy}"))
     elif not _services(request)[own.nodes[0]].get("build"):
-        findings.errors.append(UsageError(f"{missing} and the compose file can't build it"))
+        findings.errors.append(
+            UsageError(
+                f"{missing} and the compose file can't build it. Pull or load the image first."
+            )
+        )
 
 
 def _check_ports(
@@ -498,7 +502,10 @@ def _status_port(request: Request) -> int:
 def _url(container: Container, port: int) -> str:
     if url := container.url(port):
         return url
-    raise UsageError(f"the compose file publishes no host port for container port {port}")
+    raise UsageError(
+        f"The compose file publishes no host port for container port {port}. Add that port to the "
+        "ports section of the service."
+    )
 
 
 DRIVER = ComposeDriver()

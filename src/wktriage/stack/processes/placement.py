@@ -73,7 +73,9 @@ def layout(hosts: Sequence[StackHost]) -> tuple[Place, ...]:
     """
     node_hosts, sim_hosts = _groups(hosts)
     if not node_hosts:
-        raise UsageError("no hosts for nodes: the inventory's group wk_stack is empty")
+        raise UsageError(
+            "The inventory group wk_stack is empty. Add the hosts that should run the nodes."
+        )
     nodes: list[Place] = []
     for host in node_hosts:
         for number in range(1, _number(host, "wk_node_count", 1, MAX_NODES_A_HOST) + 1):

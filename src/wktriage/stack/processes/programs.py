@@ -136,10 +136,16 @@ def _named(variable: str, value: str) -> Program:
 def _on_hosts(file: str, reports: Mapping[str, HostReport]) -> Program:
     found = {host: binary for host, each in reports.items() if (binary := each.programs.get(file))}
     if missing := sorted(reports.keys() - found.keys()):
-        raise InfraError(f"{', '.join(missing)}: no binary at {file}")
+        raise InfraError(
+            f"{', '.join(missing)}: no binary at {file}. Copy the binary there, or correct the "
+            "path."
+        )
     if len({binary.sha256 for binary in found.values()}) > 1:
         texts = ", ".join(f"{host}: {binary.sha256[:12]}" for host, binary in found.items())
-        raise InfraError(f"{file} is not the same file on all hosts ({texts})")
+        raise InfraError(
+            f"{file} is not the same file on all hosts ({texts}). Install the same build on every "
+            "host."
+        )
     return Program(file, next(iter(found.values())), on_hosts=True)
 
 

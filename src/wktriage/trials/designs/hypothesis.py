@@ -174,7 +174,7 @@ def _commit(bench: Bench, ref: str, inputs: Mapping[str, Any]) -> str:
     why = "was not built from a git ref" if before is None else "was built in another way"
     ref = commands.name(before or inputs.get("git_revision"), "REF")
     raise UsageError(
-        f"refused: The control {why}, so more than the code would differ. Run it again on its own "
-        f"commit, and use that run as the control: add {commands.options(code=ref)} "
-        "--stack-build-command '…' to its command"
+        f"refused: The control {why}, so the builds would differ in more than their code. Repeat "
+        f"the control run with {commands.options(code=ref)} --stack-build-command '…' added to its "
+        "command. Then use the new run as the control."
     )

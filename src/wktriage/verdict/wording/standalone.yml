@@ -28,7 +28,7 @@ standalone_messages: >-
   {% if total > quotes | length %}{{ total | show }} distinct messages, including:
   {% else %}{{ 'these messages' if quotes[1:] else 'this message' }}:{% endif %}
   {{ quotes | join('; ') }}.
-  {% if read_until %}After line {{ read_until }}, a failure without a level may have been missed.{% endif %}
+  {% if read_until %}After line {{ read_until }}, errors with no log level may have been missed.{% endif %}
 standalone_stack: >-
   {% set count, frame, activity = groups[0] %}
   {% if count > 1 %}
@@ -75,8 +75,8 @@ port: >-
   The port is already in use, possibly by an earlier instance. Find its owner with "ss -ltnp" ("netstat -ano" on
   Windows). Stop that process, or configure another port.
 address: >-
-  If the process failed to listen, its host or container does not have that address, so listen on 0.0.0.0. If it failed
-  to dial, it has run out of local ports. Count its connections with "ss -s", and reuse them.
+  A "listen" error means that the host or container lacks that address, so listen on 0.0.0.0. A "dial" error means that
+  no local ports are left. Count the connections with "ss -s", and reuse them.
 permission: >-
   The process lacks a permission. Compare its user with the owner and mode of the path ("ls -ld"). In a container, also
   check the volume and SELinux. A port below 1024 requires CAP_NET_BIND_SERVICE.
@@ -85,8 +85,8 @@ read_only: >-
   kernel remount it.
 disk: The disk or volume is failing. Check "dmesg", and copy the data to another disk before you restart the process.
 memory: >-
-  The process ran out of memory. Compare its limit (container, systemd, ulimit -v) with its usage. The failed allocation
-  may not be the cause, so save /debug/pprof/heap while memory usage is high, and classify that profile.
+  The process ran out of memory. Compare its limit (container, systemd, ulimit -v) with its usage. To find out what uses
+  the memory, save /debug/pprof/heap while memory usage is high, and classify that profile.
 killed: >-
   The process was killed, which usually means that it used too much memory or did not stop in time. Look for "out of
   memory" in "journalctl -k", or for OOMKilled in "docker inspect" or "kubectl describe pod".
@@ -111,11 +111,10 @@ gave_up: The process exited with a fatal error. Correct the setting, file or pee
 
 # Next steps for crashes.
 panic: >-
-  Read {{ line }} in the version that crashed. Write a test that reproduces the crash and then fix it, or send this log
+  Read {{ line }} in the version that crashed. Reproduce the crash in a test, then fix the code. Or send this log
   and the version to the maintainers.
 race: >-
-  Read {{ line }} and the other access in the version that ran. Guard both with the same lock, and repeat the run with
-  -race.
+  Read {{ line }} and the other access in the race report. Guard both with the same lock, and repeat the run with -race.
 unguarded: >-
   Two goroutines used the map or connection in {{ line }} at the same time. Guard every access with the same lock. A run
   with -race shows the other access.
@@ -134,7 +133,7 @@ find_receiver: Find out why the receiver of the channel in {{ line }} is slow or
 find_leak: Check what ends the wait in {{ line }}, such as a timeout or a cancelled context.
 locks_twice: Check whether the caller still holds the lock. If it does, release the lock first, or do not lock it again.
 shorten_lock: Read {{ line }}, and move slow work out of its critical section, or split the lock.
-check_wait: Read {{ line }}, and check whether requests wait there or only idle workers do.
+check_wait: Read {{ line }}, and check whether requests wait there. Ignore idle workers.
 enable_delays: >-
   Go records these profiles only after the program calls runtime.SetMutexProfileFraction or runtime.SetBlockProfileRate.
   Enable them, repeat the load, and save the profile again.
@@ -153,7 +152,7 @@ benchstat: >-
 stderr: If the process exited, check its stderr for a panic and "journalctl -k" for a kill.
 unknown_error: >-
   The log shows no cause that wktriage knows. Search the source code for the messages from the time of the problem.
-delay: If the delay involves another service, check that first.
+delay: First check any other service that the error names.
 profiles_v2: >-
   If WuKongIM v2 is slow or hangs, set "pprofOn: true" in wk.yaml and restart it. Save
   http://NODE:5001/debug/pprof/goroutine?debug=2 twice, a minute apart, and the CPU and heap profiles once. Classify
