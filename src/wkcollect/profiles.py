@@ -8,8 +8,8 @@ Execution traces are taken after the window, so that their overhead does not aff
 The same applies to CPU profiles, with two exceptions:
 
 - ``wktriage watch`` profiles the nodes as soon as it detects a problem.
-- Two clusters that are compared in parallel can be profiled during the window, because the
-  overhead affects both equally.
+- Runs with ``--profile during`` are profiled during the window. Parallel comparisons, ``capacity``
+  and ``scale`` use this setting.
 """
 
 from __future__ import annotations

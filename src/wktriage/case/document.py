@@ -198,7 +198,7 @@ class Series:
 
     @property
     def pairs(self) -> list[tuple[Run, Run]]:
-        """The finished pairs of valid runs, as (control run, treatment run) tuples."""
+        """The finished (control run, treatment run) pairs. Excluded trials are skipped."""
         return list(
             zip(self.counted_runs(Side.CONTROL), self.counted_runs(Side.TREATMENT), strict=False)
         )

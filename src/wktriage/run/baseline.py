@@ -256,7 +256,7 @@ class EarlierRun:
 
     @property
     def category(self) -> str:
-        """The category of the run's verdict, or "insufficient evidence" if there is no verdict."""
+        """The category of the run's verdict, or "insufficient_evidence" if there is no verdict."""
         return self.verdict["category"] if self.verdict else ABSTAIN
 
 

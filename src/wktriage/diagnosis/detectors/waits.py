@@ -17,9 +17,9 @@ In this example, the rate is 100 messages per second and a send takes 250 ms:
 ``flush`` is responsible for its own 10 ms and for the 190 ms spent waiting for its mutex. Together,
 these waits make up 80 % of the send latency.
 
-A wait can be reported as the cause if it makes up at least 30 % of the latency. A sleep or a
-deadlock is firm proof of a problem in the code. A wait that a slow disk or host could also explain
-is only weak proof.
+A wait can be reported as the cause if it makes up at least 30 % of the latency. A deadlock is firm
+proof of a problem in the code, and so is a sleep by a lock holder or a message's own goroutine. A
+worker's sleep is only weak proof, as is a wait that a slow disk or host could also explain.
 
 Stack traces do not show which goroutine is waiting for which. The detector infers the chains from
 line numbers and goroutine counts, with help from ``profiles/waiting.py``. If execution traces

@@ -410,7 +410,7 @@ def tampered(verdict: Verdict) -> list[str]:
 
 
 def left_on_hosts(entries: object) -> str:
-    """Return a message about evidence that has not yet been fetched from the hosts.
+    """Return a message about evidence that is still on the hosts, even if it was fetched.
 
     ``entries`` is the ``left_on_hosts`` list from the bundle's manifest. If the list is empty, the
     message is also empty.
