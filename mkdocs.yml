@@ -59,7 +59,7 @@ nav:
       - reference/incidents.md
       - reference/faults.md
       - reference/plugins.md
-      - reference/dependencies.md
+      - dependencies.md
   - Project:
       - project/CHANGELOG.md
       - project/CONTRIBUTING.md
