@@ -68,6 +68,16 @@ def test_a_remembered_binary_that_is_older_than_a_change_does_not_run(
     assert "code" not in variables(wukongim_binary="named") | variables(stack_build="never")
 
 
+def test_the_working_tree_is_built_if_no_binary_is_saved(checkout: Path, tmp_path: Path) -> None:
+    (tmp_path / "settings.json").unlink()
+    settings.save({settings.CHECKOUT: str(checkout)})
+    assert "code" not in variables()
+    settings.save({settings.COMMAND: BUILD})
+    (checkout / "a.go").write_text("uncommitted")
+    assert "uncommitted" in git(checkout, "diff", "first", variables()["code"])
+    assert "code" not in variables(wukongim_release="3.0.0") | variables(may_build=False)
+
+
 def test_a_current_binary_runs_and_is_named_without_the_checkout(
     checkout: Path, tmp_path: Path, binaries: dict[str, str]
 ) -> None:

@@ -271,6 +271,17 @@ class SignalChange(msgspec.Struct, frozen=True):
         return self.signal in LIMITS
 
     @property
+    def label(self) -> str:
+        """The result to show in a table, such as "worse" or "within 5 %".
+
+        The tolerance replaces the word "same", which would mislead next to a p99 that fell by 60 %.
+        """
+        if not self.decides:
+            return "does not decide"
+        tolerance = show(self.effect.min_effect, "share")
+        return f"within {tolerance}" if self.change == "same" else self.change
+
+    @property
     def means(self) -> list[str]:
         """The mean values for the base commit and the head commit, formatted with their unit."""
         sides = map(known, (self.effect.control, self.effect.treatment))

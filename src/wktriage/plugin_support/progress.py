@@ -69,9 +69,10 @@ def parts(state: Mapping[str, Any], offer: float | None = None) -> list[str]:
         return [f"trying {step:g} msg/s", elapsed(state.get("elapsed_s") or 0)]
     if waits:
         sim = state.get("sim_state")
-        pieces.append(f"simulator {visible(str(sim))[:20]}" if sim else "simulator not answering")
+        pieces.append(f"simulator {visible(str(sim))[:20]}" if sim else "no simulator status yet")
     if total is not None:
-        pieces.append(f"{_count(users)}/{_count(total)} users")
+        # Until the load runs, the gateways' count includes the verifying client's users.
+        pieces.append(f"{_count(users and min(users, total))}/{_count(total)} users")
     if sent is None and users is not None:
         pieces.append(_counted(users, "connection"))
     elif not waits:

@@ -48,23 +48,28 @@ def completed(values: Mapping[str, Any], driver: Driver) -> tuple[dict[str, Any]
 def up_to_date(
     values: Mapping[str, Any], driver: Driver, *, may_build: bool
 ) -> tuple[dict[str, Any], list[str]]:
-    """Switch to a build of the working tree if the saved server binary is outdated.
+    """Switch to a build of the working tree if no server binary is saved, or if it is outdated.
 
     As in make, a binary is outdated if it is older than the last change in the checkout. Returns
-    the variables and a list of notes for the user. Raises UsageError if a build is needed, but
+    the variables and a list of notes for the user. Raises UsageError if the binary is outdated, but
     there is no build command or ``may_build`` is false.
     """
-    binary = settings.load().get(BINARIES[0]) if BINARIES[0] in driver.remembers else None
     chosen = (
         any(map(values.get, (BINARIES[0], CODE, RELEASE))) or values.get("stack_build") == "never"
     )
-    if chosen or not binary or not values.get(CHECKOUT) or not Path(binary).is_file():
+    if chosen or BINARIES[0] not in driver.remembers or not values.get(CHECKOUT):
         return dict(values), []
-    checkout = Path(stored(CHECKOUT, values[CHECKOUT]))
+    binary, checkout = settings.load().get(BINARIES[0]), Path(stored(CHECKOUT, values[CHECKOUT]))
+    can_build = may_build and values.get(COMMAND)
+    if not binary and can_build:
+        commit = git.resolve(checkout, git.WORKING_TREE)
+        return {**values, CODE: commit}, [f"Using the working tree of {checkout}."]
+    if not binary or not Path(binary).is_file():
+        return dict(values), []
     if git.changed_at(checkout) <= Path(binary).stat().st_mtime:
         return dict(values), []
     outdated = f"saved binary {binary} is older than the last change in {checkout}"
-    if may_build and values.get(COMMAND):
+    if can_build:
         commit = git.resolve(checkout, git.WORKING_TREE)
         return {**values, CODE: commit}, [f"The {outdated}, so the working tree is built instead."]
     automatic = ", or pass --stack-build-command to build it automatically" if may_build else ""

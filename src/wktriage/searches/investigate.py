@@ -6,6 +6,7 @@ case, so an interrupted investigation can be resumed.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Annotated, Any
 
@@ -182,7 +183,9 @@ class Investigate(Search[Options]):
         if dry:
             return None
         title = "the first run" if verdict["category"] == HEALTHY else "the run that failed"
-        case = Case.create(options.cases, question or f"Why did {bundle.bundle_id} fail?", subject)
+        # The question becomes the case's id, which has no room for the run's timestamp.
+        name = re.sub(r"^\d{8}T\d{6}Z-", "", bundle.bundle_id)
+        case = Case.create(options.cases, question or f"Why did {name} fail?", subject)
         engine.adopt(case, FIRST, title, bundle, verdict)
         return case
 
@@ -352,9 +355,11 @@ def _isolated(case: Case, test: CallSiteTest | GrowthTest) -> Answer:
     command = commands.line(
         *("wktriage", "case", "eligible", case.id),
         regression_test="go test ./PACKAGE -run TEST",
-        semantics="HOW_THE_FIX_KEEPS_THEM",
+        semantics="WHY_THE_FIX_IS_SAFE",
     )
     then = f"Write a Go test or benchmark that fails because of {test.name}. Then register it with:"
+    if isinstance(test, CallSiteTest) and test.location["kind"] == "sleep":
+        then = f"First check that this wait is not intentional, as in batching. {then}"
     return Answer("isolated", test.why, (then,), command=command)
 
 

@@ -44,6 +44,7 @@ from wktriage.verdict.wording import growth as growth_words
 
 FIX_TEST = "regression-fix.json"
 VERIFIED = "verified"
+NEW_CASE = "Then investigate a new run in a new case."
 OWN_SERIES = ("commits/", "fixed/", "scenario/")
 """The id prefixes of the series that verify a fix."""
 UNUSABLE = ("local_capacity", categories.ABSTAIN)
@@ -121,7 +122,7 @@ class VerifyFix(Search[Options]):
             case.save(comparisons=(), verified_with=inputs)
         for trial in case.document.counted.trials:
             single = trial.series.startswith(_series(fix, ""))
-            if single and any(run.category in UNUSABLE or run.lacks_evidence for run in trial.runs):
+            if single and any(map(_is_inconclusive, trial.runs)):
                 case.amend(trial, excluded="it does not show whether the fix is healthy")
         return case
 
@@ -244,7 +245,7 @@ class VerifyFix(Search[Options]):
         )
         found = ladder.step()
         if isinstance(found, Plan | Answer):
-            return found if isinstance(found, Plan) else _no(found.why)
+            return found
         runs, cost = found[0], test.finding
         largest = ladder.run(runs.sizes[-1])
         was_healthy = case.verdict["category"] == categories.HEALTHY
@@ -255,7 +256,7 @@ class VerifyFix(Search[Options]):
         ]
         fixed = [value for value in measured if value is not None]
         if len(fixed) < len(measured):
-            return _no(f"Not enough evidence: {cost.name} was not measured in all runs of the fix.")
+            return Answer("not_measured", f"{cost.name} was not measured in all runs of the fix.")
         case.save(growth_test=replace(test, fixed=tuple(fixed)))
         followed = dataclasses.replace(runs, followed=(cost.label, cost.function))
         if problem := sizes.still_grows(growth, cost, growth_words.fit(followed), fixed[-1]):
@@ -282,13 +283,18 @@ class VerifyFix(Search[Options]):
         compared = commits.step(case, refs, commits.Question(run, expect), self.options, self.bench)
         if isinstance(compared, Plan):
             return compared
+        fixed = case.document.series(compared.series).counted_runs(Side.TREATMENT)
+        has_failed = any(run.flaw and not run.lacks_evidence for run in fixed)
+        if compared.result.outcome == "not_measured" and not has_failed:
+            return replace(compared.result, next=("Fix that problem.", NEW_CASE))
+        if compared.result.outcome == costs.UNCLEAR:
+            return replace(compared.result, why=f"The fix is not verified. {compared.result.why}")
         # Fixing a leak or a rare error need not lower the cost in a short window. The later run of
         # the case's own scenario verifies such a fix.
         cause = site.location["kind"] if site and site.location["is_cause"] else None
         free = expect is None and cause in (*LEAKS, "error", "panic")
         if compared.result.outcome not in (("better", "same") if free else ("better",)):
             return _no(f"The fix is not an improvement. {compared.result.why}")
-        fixed = case.document.series(compared.series).counted_runs(Side.TREATMENT)
         if bad := [run for run in fixed if run.category not in (categories.HEALTHY, *UNUSABLE)]:
             return _unhealthy(bad[0])
         return Answer(VERIFIED, compared.result.why, details=compared.findings)
@@ -309,17 +315,25 @@ def _unmeasured(case: Case, base: str, fix: str) -> Answer | None:
     answer = costs.require_latencies(compared.result, pairs)
     if answer.outcome != "not_measured":
         return None
-    return replace(answer, next=(*answer.next, "Then investigate a new run in a new case."))
+    return replace(answer, next=(*answer.next, NEW_CASE))
 
 
 def _series(fix: str, scenario: str) -> str:
     return f"scenario/{fix}/{scenario}"
 
 
+def _is_inconclusive(run: Run) -> bool:
+    """Return whether a run says nothing about the fix, so that it should be repeated."""
+    return run.category in UNUSABLE or run.lacks_evidence
+
+
 def _unhealthy(run: Run) -> Answer:
     why = run.failure or (
         f"It {run.flaw.text}." if run.flaw else f"{run.category.replace('_', ' ')}."
     )
+    if _is_inconclusive(run):
+        why = f"Run {run.bundle.bundle_id} does not show whether the fix is healthy: {why}"
+        return Answer(costs.UNCLEAR, why, ("Fix that problem, and run wktriage verify-fix again.",))
     return _no(f"{run.bundle.bundle_id} is not healthy with the fix: {why}")
 
 

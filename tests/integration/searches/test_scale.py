@@ -442,4 +442,4 @@ def test_a_fix_whose_build_has_no_counters_is_not_verified(
     lab.play("investigate", **fitted)
     eligible(lab, repository)
     cluster.mode = None
-    assert answer_of(lab, "verify-fix", **fitted, fix_ref="commit1")["outcome"] == "not_verified"
+    assert answer_of(lab, "verify-fix", **fitted, fix_ref="commit1")["outcome"] == "not_measured"

@@ -89,23 +89,28 @@ def test_a_fix_that_changes_nothing_or_weakens_the_cluster_is_not_verified(
 
 
 @pytest.mark.parametrize(
-    ("scenario", "shows"),
+    ("scenario", "shows", "code"),
     [
-        ("custom", {"send_errors": None}),
-        ("custom", {"send_errors": 1}),
-        ("custom", {"category": "server_hot_path"}),
-        ("smoke-default", {"category": "send_path"}),
-        ("sampled-correctness", {"category": "insufficient_evidence"}),
+        ("custom", {"send_errors": None}, 4),
+        ("custom", {"send_errors": 1}, 3),
+        ("custom", {"category": "server_hot_path"}, 3),
+        ("smoke-default", {"category": "send_path"}, 3),
+        ("sampled-correctness", {"category": "insufficient_evidence"}, 4),
     ],
 )
 def test_a_faster_fix_is_not_verified_unless_it_is_known_to_be_healthy(
-    lab: Lab, fixed: dict[str, Any], repository: Repository, scenario: str, shows: dict[str, Any]
+    lab: Lab,
+    fixed: dict[str, Any],
+    repository: Repository,
+    scenario: str,
+    shows: dict[str, Any],
+    code: int,
 ) -> None:
     usual, affected = lab.shows, (scenario, repository.commits[-1])
     lab.shows = lambda run: (
         usual(run) | (shows if (run["scenario"], run["code"]) == affected else {})
     )
-    assert lab.play("verify-fix", **fixed)["outcome"] == "not_verified"
+    assert lab.play("verify-fix", **fixed)["ending"]["exit_code"] == code
     usable = "send_errors" not in shows
     assert (lab.case().document.comparisons[0].result.outcome == "better") is usable
 
@@ -114,7 +119,7 @@ def test_only_a_scenario_without_a_result_is_run_again(lab: Lab, fixed: dict[str
     usual = lab.shows
     full = {"category": "local_capacity"}
     lab.shows = lambda run: usual(run) | (full if run["scenario"] == "sampled-correctness" else {})
-    assert lab.play("verify-fix", **fixed)["outcome"] == "not_verified"
+    assert lab.play("verify-fix", **fixed)["ending"]["exit_code"] == 4
     lab.shows, before = usual, len(lab.ran)
     assert lab.play("verify-fix", **fixed)["outcome"] == "verified"
     assert [run["scenario"] for run in lab.ran[before:]] == ["sampled-correctness", "custom"]

@@ -85,7 +85,7 @@ def firm_code(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
 
 
 def healthy(observed: Observations, _: Sequence[State]) -> Diagnosis | None:
-    """All criteria are met, all required checks passed, and the evidence is complete."""
+    """All criteria are met, and all required checks passed."""
     all_clear = (
         observed.symptom.kind == "none" and observed.all_checked and observed.has_complete_evidence
     )

@@ -1233,7 +1233,7 @@ signals:
       Deliveries of a message that the connection had received already, except during a fault
     source: client/history.jsonl
   - name: missing_deliveries
-    title: missing deliveries at the client
+    title: missing deliveries outside of faults
     unit: "count"
     scope: cluster
     meaning: >-

@@ -241,7 +241,7 @@ def _rates(case: Case) -> list[tuple[str, str]]:
 def _signals(document: CaseFile) -> list[tuple[str, str]]:
     """Return a table of the deciding signals if the case has exactly one comparison."""
     compared = document.comparisons[0].rows if len(document.comparisons) == 1 else ()
-    rows = [[row.title, *row.means, row.difference, row.change] for row in compared if row.decides]
+    rows = [[row.title, *row.means, row.difference, row.label] for row in compared if row.decides]
     return table(["", "base", "head", "change", ""], rows, right=(1, 2, 3))
 
 

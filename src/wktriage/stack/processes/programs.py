@@ -16,7 +16,7 @@ from wktriage.core.commands import option
 from wktriage.core.declarations import Declared, convert
 from wktriage.core.errors import InfraError, UsageError
 from wktriage.core.versions import Binary
-from wktriage.request.code import RELEASE, Code
+from wktriage.request.code import CODE, RELEASE, Code
 from wktriage.request.request import RequestBuilder
 from wktriage.stack import releases
 from wktriage.stack.reports import HostReport
@@ -73,8 +73,9 @@ def requested(asked: RequestBuilder, code: Code | None) -> Programs:
             raise UsageError(
                 f"There is no {' or '.join(names)} binary. Add {option(variable)} FILE, which is "
                 f"saved for later runs (with ansible-playbook: -e {variable}=FILE). Use "
-                f"{ON_HOSTS}FILE if the binary is on the hosts. To download both programs "
-                f"instead, add {option(RELEASE)} VERSION."
+                f"{ON_HOSTS}FILE if the binary is on the hosts. To build your checkout "
+                f"instead, add {option(CODE)} working-tree. To download a release, add "
+                f"{option(RELEASE)} VERSION."
             )
     if generator := found.get(GENERATOR):
         versions.load_generator(generator.file, generator.binary)

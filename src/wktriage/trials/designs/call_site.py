@@ -231,8 +231,8 @@ def _evaluated(test: CallSiteTest) -> CallSiteTest:
     kept = {None if share is None else share >= test.least_share for share in test.shares}
     shares = join([show(share, "share") for share in test.shares])
     seen = (
-        f"Its share was {show(test.location['share'], 'share')} in the original run, and "
-        f"{shares} at the light load."
+        f"It accounted for {show(test.location['share'], 'share')} of the measured cost in the "
+        f"original run, and for {shares} at the light load."
     )
     if kept == {True}:
         why = f"{test.name} is also expensive at a light load. {seen}"

@@ -6,7 +6,7 @@ unchecked: >-
   No problem was seen, but there is not enough evidence to check {{ gaps[0] }}.
   {% if gaps[1:] %}Evidence is also missing for {{ gaps[1:] | length | counted('other check') }}.{% endif %}
 healthy: >-
-  {% set found = ', with ' ~ count | counted('finding') if count else '' %}
+  {% set found = ', with ' ~ count | counted('code finding') if count else '' %}
   {% if no_leak_check %}All criteria are met{{ found }}. Memory leaks were not checked, because {{ no_leak_check[0] }}.
   {% elif count %}All criteria are met{{ found }}. {{ first }}
   {% else %}All criteria are met.{% endif %}

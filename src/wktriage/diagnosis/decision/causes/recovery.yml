@@ -80,7 +80,7 @@ causes:
     when: users_without_route > 0 and deliveries_missed_in_fault > 0 and send_share_of_recovery < 1
     category: {recovery: delivery_path}
     message:
-      - "The servers had no presence route for {{ users_without_route | counted('connected user') }}."
+      - "The servers had no presence route for at least {{ users_without_route | counted('connected user') }}."
     incidents: []
     hypothesis: restore_routes
 
