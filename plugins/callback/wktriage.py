@@ -28,6 +28,7 @@ requirements:
   - set as stdout in configuration
 """
 
+import io
 import os
 import shutil
 import signal
@@ -110,6 +111,9 @@ class CallbackModule(DefaultCallback):
         self._stack: dict[str, str] = {}
         self._pid = os.getpid()
         self._plain = console.is_plain(sys.stdout.isatty())
+        # Ansible does not flush its output, so a CI log would show no progress during a long task.
+        if isinstance(sys.stdout, io.TextIOWrapper):
+            sys.stdout.reconfigure(line_buffering=True)
 
     # -- lines ---------------------------------------------------------------------------------
 

@@ -168,10 +168,10 @@ def test_an_interruption_says_where_the_bundle_will_be_and_is_noted(
         file.parent.mkdir(parents=True)
         file.write_text("{}")
     returns(tmp_path, paths={"bundle": str(paths.bundle)})
-    fifo = tmp_path / "fifo"
-    os.mkfifo(fifo)
-    wait = f"echo waiting > {fifo}; sleep 60"
-    playbook.write_text(f"{PLAY}\n    - ansible.builtin.command: {{argv: [sh, -c, '{wait}']}}\n")
+    waiting = "self._display.display('waiting') or time.sleep(30) or {}"
+    action = "import time" + ACTION.replace("RESULT", waiting)
+    (tmp_path / "action_plugins/wk_wait.py").write_text(action)
+    playbook.write_text(f"{PLAY}\n    - wk_wait:\n")
     with subprocess.Popen(
         command(playbook),
         env=environment(playbook),
@@ -180,7 +180,8 @@ def test_an_interruption_says_where_the_bundle_will_be_and_is_noted(
         stderr=subprocess.STDOUT,
         text=True,
     ) as process:
-        assert fifo.read_text() == "waiting\n"
+        # The progress line must reach the pipe while its task is still running.
+        assert "waiting\n" in (process.stdout or ())
         process.send_signal(signum)
         after, _ = process.communicate(timeout=60)
     assert process.returncode == (99 if signum is signal.SIGINT else -signum)

@@ -2,7 +2,8 @@
 # Runs a command. Once it has its hosts, another controller asks for the same ones; in the window
 # of its run it gets a Ctrl-C.
 log=$(mktemp)
-setsid "$@" > "$log" 2>&1 &
+# Ansible's default callback would otherwise hold back the lines that this script waits for.
+PYTHONUNBUFFERED=1 setsid "$@" > "$log" 2>&1 &
 pid=$!
 reach() { until grep -q "$1" "$log" || ! kill -0 "$pid"; do sleep 0.2; done; }
 reach 'Check the host'

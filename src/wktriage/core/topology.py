@@ -119,7 +119,7 @@ class Topology(Declared, frozen=True):
     """The nodes and load generators that take part in a run, as stored in topology.json.
 
     Attributes:
-        driver: The method that provides the cluster, such as "compose" or "replay".
+        driver: The name of the driver that provides the cluster.
         sim: The load simulator, or None if the load comes from other clients.
         replay_of: The name of the recorded incident, if the run is a replay.
         version: The WuKongIM version that was detected in the binaries.

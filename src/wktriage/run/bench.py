@@ -48,7 +48,7 @@ class Bench:
     """The test environment that a command uses for all of its runs.
 
     Attributes:
-        driver: The name of the driver that provides the cluster, such as "compose".
+        driver: The name of the driver that provides the cluster.
         benchmark_host: Whether the cluster's data may be deleted.
         root: The directory that default paths are relative to.
         hosts: The hosts from the inventory.
