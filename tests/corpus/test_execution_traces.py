@@ -111,7 +111,16 @@ def test_traffic_without_the_known_handler_is_an_unrecognized_version(
         )
 
 
-def test_a_mended_defect_is_a_gain(opened: Opened) -> None:
+@pytest.mark.parametrize("build", ["unchanged", "commitlinger", "localfirst"])
+def test_traces_of_only_some_nodes_give_no_all_clear_and_no_upper_bound(
+    opened: Opened, build: str
+) -> None:
+    now, before = (opened(f"{n}/node1.trace", f"{n}/node2.trace") for n in (build, "unchanged"))
+    rows = terminal_output.verdict_rows(analyze(now, before))
+    snapshots.assert_snapshot(f"traces-two-nodes-{build}", rows)
+
+
+def test_a_fixed_defect_is_a_gain(opened: Opened) -> None:
     verdict = analyze(opened("unchanged"), opened("commitlinger"))
     assert not verdict["findings"]
     snapshots.assert_snapshot("traces-gain", terminal_output.verdict_rows(verdict))

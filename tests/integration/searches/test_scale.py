@@ -374,7 +374,7 @@ def test_growth_that_ends_or_was_not_measured_allows_no_code_change(
         (lambda n: {"gateway.closeNow": (n.users, n.users**2 / 2)}, "not_verified"),
         (
             lambda n: {"gateway.close": (n.users, n.users**2 / 10), "raft.log": (1, 1e11)},
-            "not_verified",
+            "not_measured",
         ),
     ],
     ids=["linear", "removed", "only cheaper", "renamed", "now a small share"],
@@ -396,13 +396,16 @@ def test_a_fix_is_verified_by_its_exponent(
     assert {run["code"] for run in lab.ran[before:]} == {repository.commits[1]}
 
 
-@pytest.mark.parametrize("trouble", ["not measured", "now a helper"])
+@pytest.mark.parametrize(
+    ("trouble", "outcome"), [("not measured", "not_measured"), ("now a helper", "not_verified")]
+)
 def test_a_fix_is_not_verified_because_its_finding_is_no_longer_listed(
     lab: Lab,
     fitted: dict[str, Any],
     repository: Repository,
     monkeypatch: pytest.MonkeyPatch,
     trouble: str,
+    outcome: str,
 ) -> None:
     lab.play("investigate", **fitted)
     assert eligible(lab, repository)
@@ -420,7 +423,7 @@ def test_a_fix_is_not_verified_because_its_finding_is_no_longer_listed(
     monkeypatch.setattr(growth, "fit", unlisted)
     if trouble == "not measured":
         monkeypatch.setattr(scaling, "value_of", lambda *_, **__: None)
-    assert answer_of(lab, "verify-fix", **fitted, fix_ref="commit1")["outcome"] == "not_verified"
+    assert answer_of(lab, "verify-fix", **fitted, fix_ref="commit1")["outcome"] == outcome
 
 
 def test_calls_that_the_fit_of_a_fix_misses_must_have_become_fewer(

@@ -24,6 +24,8 @@ def answer(paths: TracedPair, first: Finding | None) -> tuple[str, str]:
     """
     if first and first.gain:
         step = "path_read_change" if first.changed else "path_shorten"
+        if _has_gaps(paths):
+            step = "path_read_line"  # The measured wait is no upper bound for the gain.
         return findings.text(first), say(step, gain=first.gain.amount)
     if not paths.now.recognized:
         return say("path_unrecognized"), say("path_update")
@@ -33,6 +35,9 @@ def answer(paths: TracedPair, first: Finding | None) -> tuple[str, str]:
         return next(unknowns(paths)), say("path_trace_again", reference=before)
     if network := paths.slower_network:
         return say("path_network", seconds=network), say("path_check_links")
+    if _has_gaps(paths):
+        headline = say("path_gaps", slower=paths.slower)
+        return headline, say("path_trace_again", reference=before)
     return _without_line(paths), say("path_profile")
 
 
@@ -60,12 +65,17 @@ def unknowns(paths: TracedPair) -> Iterator[str]:
     yield say("path_unknown", shares={name: c.unknown_share for name, c in now.costs.items()})
     if not all(side.typical.is_counted for pair in paths.compared.values() for side in pair):
         yield say("path_uncounted")
-    if any(costs.link_share >= NOTED_LINK_SHARE for costs in now.costs.values()):
+    if _has_gaps(paths):
         yield say("path_ends", one_clock=now.one_clock, simultaneous=now.simultaneous)
     elif not now.simultaneous:
         yield say("path_pooled")
     if now.clock_uncertainty is not None:
         yield say("path_aligned", uncertainty=now.clock_uncertainty)
+
+
+def _has_gaps(paths: TracedPair) -> bool:
+    """Return whether messages spent a notable share of their time where no trace follows them."""
+    return any(costs.link_share >= NOTED_LINK_SHARE for costs in paths.now.costs.values())
 
 
 def _without_line(paths: TracedPair) -> str:

@@ -29,6 +29,9 @@ path_gain: >-
   A {{ journey }} waits {{ 'less often' if measure in ('count', 'order') else 'less' }} in {{ function }}
   than in the reference run. The traces show no wait that got longer.
 path_same: Compared with the reference run, no function adds more delay to a {{ compared | join(' or a ') }}.
+path_gaps: >-
+  {% if slower %}A {{ slower[0] }} takes longer than in the reference run.{% endif %}
+  The traces are too incomplete to rule out a slow function.
 path_no_wait: No timer, lock or queue accounts for a large share of the traced latency.
 path_how: >-
   {% if measure == 'count' %}waits per message: {{ now | round(1) | show }} (was {{ before | round(1) | show }})
@@ -84,6 +87,8 @@ path_read_change: >-
   Reverting the change that causes this wait would save up to {{ gain | show('s') }} per affected message. To confirm
   this result,
   revert the change and record new traces.
+path_read_line: >-
+  Read the code at this line. The traces are incomplete, so messages may wait there longer than shown.
 path_shorten: >-
   Shortening this wait would save up to {{ gain | show('s') }} per affected message, but may reduce throughput.
   To test a shorter wait, change the code and record new traces. Then classify them, and pass the current traces as

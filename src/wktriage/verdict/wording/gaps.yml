@@ -52,7 +52,7 @@ messages_overdue: >-
   {{ have | counted('message') }} took over {{ want | show('s') }} or had not arrived when the run ended
 unsteady: "the cluster already had {{ names | some }} before the fault"
 leaders_unsettled: "the slot leaders were not confirmed as stable after the fault ({{ detail | clean(100) }})"
-load_failing: it kept failing, but it never reconnects
+load_failing: it still had errors and cannot reconnect
 load_stuck: the simulator's messages kept failing after the verifying client had recovered
 run_incomplete: the run was interrupted, or samples or a host were lost
 other_workload: the simulator did not run the requested workload
