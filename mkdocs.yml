@@ -4,6 +4,7 @@ site_dir: build/site
 theme:
   name: readthedocs
   highlightjs: false  # The site must work offline.
+extra_css: [site.css]
 hooks: [tools/docs/site_hooks.py]
 markdown_extensions:
   - toc: {permalink: true}
